@@ -208,7 +208,8 @@ class NameCopiesTest extends LocalRingFixture {
             assertThat(List.of(load(node, "main"), load(node, commit(root)))).containsOnly("404 RevisionNotFound");
         }
         server.ringpull("pull", "ring://acme/other");
-        assertThat(load(server, commit(publish(trainer, 1)))).isEqualTo(commit(root));
+        trainer.ringpull("tag", "acme/other", NAME);
+        assertThat(load(server, commit(root))).isEqualTo(commit(root));
     }
 
     @Test
@@ -237,6 +238,24 @@ class NameCopiesTest extends LocalRingFixture {
         ring.skip(Duration.ofHours(25));
         first.ringpull("members", "--forget", "n[3-5]");
         assertThat(load(first, "main")).isEqualTo(commit(old));
+    }
+
+    @Test
+    void aNodeThatHasBeenAwayForADayGivesUpNoCopyForTheRing() throws Exception {
+        List<LocalNode> nodes = grow(2);
+        String root = publish(nodes.getFirst(), 1);
+        for (LocalNode node : nodes) {
+            node.kill();
+        }
+        ring.skip(Duration.ofHours(25));
+        LocalNode away = ring.start(nodes.getFirst().config());
+
+        assertEnds(away.run("unpin", NAME), 1, "keeps a copy on this node");
+        away.ringpull("rm", "--force", NAME);
+
+        LocalNode other = ring.join(nodes.getLast().config());
+        assertThat(other.ringpull("ls", NAME).out()).contains(" of 2");
+        assertThat(pinned(other)).containsExactly(root);
     }
 
     @Test
@@ -275,7 +294,12 @@ class NameCopiesTest extends LocalRingFixture {
         }
         LocalNode updated = ring.join(holder.config());
 
-        roots.add(publish(grow(1).getFirst(), 5));
+        LocalNode trainer = grow(1).getFirst();
+        Await.until(
+                "the count of the copies",
+                () -> trainer.ringpull("ls", NAME).out().contains(" of 2"));
+
+        roots.add(publish(trainer, 5));
 
         assertThat(pinned(updated)).containsExactlyInAnyOrderElementsOf(roots.subList(1, 6));
     }

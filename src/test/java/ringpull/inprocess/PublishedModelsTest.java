@@ -132,7 +132,7 @@ class PublishedModelsTest extends HubRingFixture {
         assertThat(error(node, "/api/models/acme/unknown")).isEqualTo("404 RepoNotFound");
         assertThat(error(node, "/%61cme/policy/resolve/main/config.json")).startsWith("404");
         assertThat(error(node, "/api/models/solo/discussions")).startsWith("404");
-        assertThat(error(node, "/ACME/secret/resolve/main/key")).isEqualTo("404 RepoNotFound");
+        assertThat(error(node, "/ACME/secret/resolve/main/key")).isEqualTo("404 RevisionNotFound");
         assertThat(error(node, RESOLVE + secret + "/key")).isEqualTo("404 RevisionNotFound");
         assertThat(error(node, RESOLVE + "v1/config.json")).isEqualTo("404 RevisionNotFound");
         for (String path : List.of(
@@ -262,7 +262,7 @@ class PublishedModelsTest extends HubRingFixture {
         LocalNode listed = node("published = ['team/*']");
         snapshot(unlisted);
 
-        assertThat(error(listed, FILES + "main/config.json")).isEqualTo("404 RepoNotFound");
+        assertThat(error(listed, FILES + "main/config.json")).isEqualTo("404 RevisionNotFound");
         assertThat(error(listed, AT_COMMIT + "config.json")).isEqualTo("404 RevisionNotFound");
         publish(listed, ModelHub.MODEL, Map.of("config.json", WEIGHTS));
 
@@ -315,7 +315,7 @@ class PublishedModelsTest extends HubRingFixture {
 
         HttpResponse<byte[]> refused = node.send("GET", INFO);
 
-        assertThat(refused.statusCode()).isEqualTo(403);
+        assertThat(header(refused, "x-error-code")).isEqualTo("RevisionNotFound");
         assertThat(header(refused, "x-error-message")).contains("docs is packed into an archive");
     }
 

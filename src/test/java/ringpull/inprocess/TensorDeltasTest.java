@@ -5,7 +5,6 @@ import static ringpull.inprocess.LocalRing.MIB;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -19,7 +18,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.delta.Checkpoints;
-import ringpull.v1.PublishedVersion;
 
 /** Deltas between versions whose tensors are in other files, and the bytes that commands report for a delta. */
 class TensorDeltasTest extends LocalRingFixture {

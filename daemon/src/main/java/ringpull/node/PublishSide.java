@@ -1,10 +1,10 @@
 package ringpull.node;
 
-import java.util.Map;
 import io.grpc.BindableService;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -74,7 +74,8 @@ final class PublishSide implements Abbreviations.PublishedVersions, AutoCloseabl
         members.serve(service);
         meters.problems().watch(ProblemList.Kind.RING, this::problems);
         Map.of("copies_missing", false, "lost", true)
-                .forEach((state, areLost) -> meters.gauge("ringpull.published.versions", this, side -> side.count(areLost), state));
+                .forEach((state, areLost) ->
+                        meters.gauge("ringpull.published.versions", this, side -> side.count(areLost), state));
         if (Files.isDirectory(folder) || hasPins) {
             restoring.start();
         }

@@ -180,7 +180,10 @@ final class Quota {
                 + " bytes are used or reserved of the current limit of " + limitBytes
                 + ", and after evicting all unused blobs " + missingBytes + " bytes would still be missing: "
                 + capacity.advice(limitBytes + missingBytes)
-                + (pins.keepsVersions() ? ". Published versions are pinned: release some with ringpull rm, or publish with a lower --keep" : ""));
+                + (pins.keepsVersions()
+                        ? ". Published versions are pinned: release some with ringpull rm, or publish with a lower"
+                                + " --keep"
+                        : ""));
     }
 
     /**

@@ -182,7 +182,10 @@ public final class CopyService extends CopyingGrpc.CopyingImplBase implements Ve
                                 .limit(3)
                                 .map(node -> node.getNode() + ": " + node.getDetail())
                                 .collect(Collectors.joining("; "));
-        return new Copied(holders.stream().sorted().toList(), Optional.of(why).filter(_ -> holders.size() < count));
+        return new Copied(
+                holders.stream().sorted().toList(),
+                missed.stream().map(MissedNode::getNode).toList(),
+                Optional.of(why).filter(_ -> holders.size() < count));
     }
 
     private boolean isSelf(Member member) {

@@ -17,7 +17,7 @@ import ringpull.store.StoredBlob;
 /** Runs the {@link NameLoop}: one thread checks names, and another restores copies, one at a time. */
 final class LoopThreads implements AutoCloseable {
     private static final Duration TICK = Duration.ofSeconds(1);
-    private static final int NAMES_AT_ONCE = 8;
+    private static final int NAMES_AT_ONCE = 16;
 
     private final PublishedNames.Parts parts;
     private final NameLoop loop;

@@ -167,7 +167,10 @@ final class NameExchange implements AutoCloseable {
      * releases its own for it.
      */
     private NameReply guess(Member member, NameRecord own, long stamp) {
+        boolean hasCopies = parts.shared().announcers(VersionPins.key(own.name())).stream()
+                .anyMatch(other -> other.id().equals(member.id()));
         Set<Digest> held = own.kept().stream()
+                .filter(version -> hasCopies || version.publisher().equals(member.name()))
                 .map(NameVersion::root)
                 .filter(root -> ring.holders(root).stream()
                         .anyMatch(holder -> holder.member().id().equals(member.id())))

@@ -146,9 +146,7 @@ public final class PublishedNames implements Tags, AutoCloseable {
     }
 
     private void changed(NameRecord record) {
-        if (isWitness(record) || loop.isWatching(record.name())) {
-            loop.wake(record.name());
-        }
+        loop.note(record, parts.ring.self().id());
     }
 
     RingSite site() {

@@ -91,14 +91,14 @@ public final class Publisher {
         } catch (RecordFiles.Full e) {
             throw Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage()).asRuntimeException();
         }
-        // A tag asks again when it knows its files. If those cannot be had, nothing is released.
-        if (listing.isPresent() || request.getSizeBytes() > 0) {
+        VersionSpace space = new VersionSpace(store);
+        long neededBytes = listing.map(space::neededBytes).orElse(request.getSizeBytes());
+        if (!space.fits(neededBytes)) {
             move.lowerKeep(census, ThreadLocalRandom.current().nextInt(JITTER_MAX));
-        }
-        if (listing.isPresent()) {
-            new VersionSpace(store).check(listing.get());
-        } else {
-            new VersionSpace(store).check(request, site.versions().of(name));
+            space.check(
+                    listing.isPresent()
+                            ? neededBytes
+                            : space.neededBytes(request, site.versions().of(name)));
         }
     }
 

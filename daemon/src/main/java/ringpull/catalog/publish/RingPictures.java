@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import ringpull.catalog.publish.keep.RingPicture;
 import ringpull.catalog.publish.keep.RingPicture.Absence;
 import ringpull.catalog.publish.keep.RingPicture.Presence;
@@ -22,11 +23,14 @@ import ringpull.core.limits.Wait;
 
 /** Combines what gossip has shown this process with what the roster remembers. Created when the daemon starts. Thread-safe. */
 public final class RingPictures {
+    private static final Duration SHARED_PER_MEMBER = Duration.ofNanos(200_000);
+
     private final RingNode ring;
     private final Roster roster;
     private final Supplier<List<String>> seeds;
     private final boolean allowsCopies;
     private final long startNanos = System.nanoTime();
+    private volatile @Nullable RingPicture last;
 
     /** @param seeds as the configuration has them */
     public RingPictures(RingNode ring, Roster roster, Supplier<List<String>> seeds, boolean allowsCopies) {
@@ -42,6 +46,20 @@ public final class RingPictures {
 
     RingPicture take() {
         Duration uptime = Duration.ofNanos(System.nanoTime() - startNanos);
+        RingPicture picture = last;
+        // Taking a picture costs time for each member, so those of a large ring are shared for a moment.
+        if (picture == null
+                || uptime.minus(picture.uptime())
+                                .compareTo(SHARED_PER_MEMBER.multipliedBy(
+                                        picture.nodes().size()))
+                        > 0) {
+            picture = take(uptime);
+            last = picture;
+        }
+        return picture;
+    }
+
+    private RingPicture take(Duration uptime) {
         List<MemberState> seen = ring.members();
         Set<MemberId> cordoned = ring.with(Restriction.CORDONED);
         Set<String> liveNames = seen.stream()

@@ -25,6 +25,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
+import ringpull.store.NamedContent;
 import ringpull.v1.NameState.Standing;
 
 /** Connects the rules of published names to the daemon's ring and store. Thread-safe. */
@@ -117,20 +118,20 @@ record RingSite(
                 parts.ring().self(),
                 record,
                 records.isSaved(name),
-                standing(record),
+                standing(listsPins && !record.isKnown()),
                 whole.keySet(),
                 Maps.filterValues(whole, Boolean::booleanValue).keySet(),
-                ring().sightings(record));
+                record.isKnown() ? ring().sightings(record) : Map.of());
     }
 
-    private Standing standing(NameRecord record) {
+    private Standing standing(boolean mayNeedRoom) {
         if (parts.ring().isDrained()) {
             return Standing.DRAINED;
         }
         if (parts.ring().has(Restriction.CORDONED)) {
             return Standing.CORDONED;
         }
-        return !record.isKnown() && files.isFull() ? Standing.FULL : Standing.STAYING;
+        return mayNeedRoom && !files.hasRoom() ? Standing.FULL : Standing.STAYING;
     }
 
     @Override
@@ -151,11 +152,17 @@ record RingSite(
                 var _ = parts.pulls()
                         .describe(new ImageName(Source.RING_ONLY, order.root().toString()), Optional.empty());
             }
-            return parts.copier()
-                    .get()
-                    .copy(Publisher.content(parts, order.name(), order.root()), order, takers, count);
+            NamedContent content = Publisher.content(parts, order.name(), order.root());
+            // A taker would evict its cache for a download that cannot succeed.
+            for (NamedContent.Part part : content.parts()) {
+                if (parts.store().names().isMissing(part)
+                        && parts.ring().find(part.digest(), false).isEmpty()) {
+                    return Copied.failed("no live node has " + part.digest() + ", a file of the version");
+                }
+            }
+            return parts.copier().get().copy(content, order, takers, count);
         } catch (PullFailed | IOException | IllegalArgumentException e) {
-            return new Copied(List.of(), Optional.of(String.valueOf(e.getMessage())));
+            return Copied.failed(String.valueOf(e.getMessage()));
         }
     }
 }

@@ -168,7 +168,7 @@ public final class VersionPins {
         }
         List<Pins.Pin> earlier = of(name).stream()
                 .filter(pin -> record.find(root(pin))
-                        .filter(version -> version.copies() == 0)
+                        .filter(version -> !version.isPromised())
                         .isPresent())
                 .toList();
         OptionalInt saved = earlier.isEmpty() && !isPublishing ? OptionalInt.empty() : savedKeep(name);

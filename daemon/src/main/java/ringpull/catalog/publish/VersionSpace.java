@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Digest;
+import ringpull.core.manifest.ContentPart;
 import ringpull.store.BlobSummary;
 import ringpull.store.FileBlobStore;
 import ringpull.store.PinOwner;
@@ -24,29 +25,33 @@ import ringpull.v1.PublishRequest;
 record VersionSpace(FileBlobStore store) {
     private static final int SAMPLE_BYTES_MAX = 64;
 
-    /** Checks files whose digests are not known yet. Those that equal a pinned blob need no space. */
-    void check(PublishRequest request, List<Pins.Pin> kept) throws IOException, StoreFull {
+    boolean fits(long bytes) {
         try (PinOwner space = store.pinOwner()) {
-            if (request.getSizeBytes() > space.availableBytes()) {
-                Map<Digest, Long> sizes = new HashMap<>();
-                kept.forEach(pin -> sizes.putAll(pin.sizes()));
-                long keptBytes =
-                        sizes.values().stream().mapToLong(Long::longValue).sum();
-                space.checkSpace(Math.max(request.getSizeBytes() - keptBytes, newBytes(request.getSamplesList())));
-            }
+            return bytes == 0 || bytes <= space.availableBytes();
         }
     }
 
-    void check(ManifestContents listing) throws StoreFull {
+    void check(long bytes) throws StoreFull {
         try (PinOwner space = store.pinOwner()) {
-            space.checkSpace(listing.parts().stream()
-                    .filter(part -> store.summary(part.digest()).isEmpty() || store.isEvictable(part.digest()))
-                    .collect(Collectors.toMap(part -> part.digest(), part -> part.sizeBytes(), Math::max))
-                    .values()
-                    .stream()
-                    .mapToLong(Long::longValue)
-                    .sum());
+            space.checkSpace(bytes);
         }
+    }
+
+    /** The least space for files whose digests are not known yet. Those that equal a pinned blob need none. */
+    long neededBytes(PublishRequest request, List<Pins.Pin> kept) throws IOException {
+        Map<Digest, Long> sizes = new HashMap<>();
+        kept.forEach(pin -> sizes.putAll(pin.sizes()));
+        return Math.max(request.getSizeBytes() - sum(sizes), newBytes(request.getSamplesList()));
+    }
+
+    long neededBytes(ManifestContents listing) {
+        return sum(listing.parts().stream()
+                .filter(part -> store.summary(part.digest()).isEmpty() || store.isEvictable(part.digest()))
+                .collect(Collectors.toMap(ContentPart::digest, ContentPart::sizeBytes, Math::max)));
+    }
+
+    private static long sum(Map<Digest, Long> sizes) {
+        return sizes.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** The total size of the sampled files that differ from every blob that stays anyway. */

@@ -114,11 +114,18 @@ public final class Withdrawals {
         return refusals;
     }
 
-    /** Of these published versions, those whose name needs this node's copy. A node that cannot reach others decides alone. */
+    /** Of these published versions, those whose name needs this node's copy. */
     public List<NamedContent> needed(List<NamedContent> versions) throws InterruptedException {
-        return decidesAlone()
-                ? List.of()
-                : lackingCopies(versions.stream().filter(this::isPinnedHere).toList());
+        List<NamedContent> needed = new ArrayList<>();
+        for (Map.Entry<String, List<NamedContent>> name :
+                byName(pinnedHere(versions)).entrySet()) {
+            Inquiry census = Inquiry.census(site, name.getKey());
+            name.getValue().stream()
+                    .filter(version ->
+                            !decidesAlone(census) && Retention.needsOwnCopy(census, Digest.parse(version.version())))
+                    .forEach(needed::add);
+        }
+        return needed;
     }
 
     private boolean isPinnedHere(NamedContent version) {
@@ -131,19 +138,10 @@ public final class Withdrawals {
         return versions.stream().filter(this::isPinnedHere).toList();
     }
 
-    private boolean decidesAlone() {
-        return site.ring().isAlone() || !site.ring().allowsCopies();
-    }
-
-    private List<NamedContent> lackingCopies(List<NamedContent> versions) throws InterruptedException {
-        List<NamedContent> lacking = new ArrayList<>();
-        for (Map.Entry<String, List<NamedContent>> name : byName(versions).entrySet()) {
-            Inquiry census = Inquiry.census(site, name.getKey());
-            name.getValue().stream()
-                    .filter(version -> Retention.needsOwnCopy(census, Digest.parse(version.version())))
-                    .forEach(lacking::add);
-        }
-        return lacking;
+    /** Whether no command for all nodes could be used instead. A node that has been away for a day only seems to be alone. */
+    private static boolean decidesAlone(Inquiry census) {
+        return !census.ring().allowsCopies()
+                || (census.ring().isAlone() && census.quorum().doubt().isEmpty());
     }
 
     private static Map<String, List<NamedContent>> byName(List<NamedContent> versions) {
@@ -152,16 +150,20 @@ public final class Withdrawals {
 
     /** Called after a command for this node alone, with the versions that it had pinned before. The name gives up those without a copy. */
     public void afterRelease(List<NamedContent> pinned) throws IOException, InterruptedException {
-        if (decidesAlone()) {
-            List<NamedContent> lost = lackingCopies(
-                    pinned.stream().filter(version -> !isPinnedHere(version)).toList());
-            for (String name : byName(lost).keySet()) {
-                Set<String> ids = lost.stream().map(NamedContent::id).collect(Collectors.toSet());
+        List<NamedContent> released =
+                pinned.stream().filter(version -> !isPinnedHere(version)).toList();
+        Set<String> ids = released.stream().map(NamedContent::id).collect(Collectors.toSet());
+        for (String name : byName(released).keySet()) {
+            Inquiry census = Inquiry.census(site, name);
+            NameRecord known = census.record();
+            if (decidesAlone(census) && census.quorum().doubt().isEmpty()) {
                 var _ = site.change(
                         name,
-                        known -> known.marking(
-                                version -> ids.contains(header(name, version).id()), State.RELEASED));
-                var _ = Inquiry.census(site, name).spread();
+                        _ -> known.marking(
+                                version -> ids.contains(header(name, version).id())
+                                        && census.copies(version.root()).isEmpty(),
+                                State.RELEASED));
+                var _ = census.spread();
             }
         }
     }

@@ -126,17 +126,6 @@ public final class PublishedModels {
         return find(repository, names, revision).version;
     }
 
-    /** Whether a covered model has ever had a version, which a loader may still have in its cache. */
-    public boolean wasPublished(HubRepository repository) throws InterruptedException {
-        for (String name : listed.names(repository.name())) {
-            if (NAME.matcher(name).matches()
-                    && !abbreviations.history(Reference.Published.of(name)).isEmpty()) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** @param names the published names that the model may stand for */
     private Found find(HubRepository repository, List<String> names, String revision)
             throws PullFailed, InterruptedException {

@@ -143,7 +143,8 @@ public final class AddCommand extends ControlCommand {
     }
 
     private int add(ControlClient daemon, AddClient port, FolderFiles found, List<String> warnings) throws IOException {
-        FileUpload.Result added = new FileUpload(port, json() ? Optional.empty() : Optional.of(out()), terminal).store(found);
+        FileUpload.Result added =
+                new FileUpload(port, json() ? Optional.empty() : Optional.of(out()), terminal).store(found);
         warnings.forEach(warning -> err().println("ringpull: warning: " + warning));
         warnings.forEach(added.json().putArray("warnings")::add);
         if (publishing.name().isPresent()) {

@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import ringpull.api.client.CommandFailed;
 import ringpull.cli.common.Json;
 import ringpull.cli.common.Text;
 import ringpull.cli.pull.PullView;
@@ -89,8 +88,7 @@ final class FileUpload {
                 root, json, summary + (packs.isEmpty() ? "" : ", with the small files in " + packs.size() + " packs"));
     }
 
-    private void storePacks(List<Pack> packs, FolderManifest manifest, Map<String, Digest> digests)
-            throws IOException {
+    private void storePacks(List<Pack> packs, FolderManifest manifest, Map<String, Digest> digests) throws IOException {
         long totalBytes = packs.stream().mapToLong(Pack::sizeBytes).sum();
         long storedBytes = 0;
         Optional<PullView> view = out.map(lines -> new PullView(lines, terminal, System::nanoTime));

@@ -24,7 +24,9 @@ final class VersionOptions {
             names = "--keep",
             paramLabel = "N",
             description = "How many of the name's newest versions stay pinned. The name remembers it. The store needs"
-                    + " space for one more. Default: " + NameRecord.DEFAULT_KEEP + ".")
+                    + " space for one more, and if it lacks that, a lower number applies before the files are added."
+                    + " Default: "
+                    + NameRecord.DEFAULT_KEEP + ".")
     private Optional<Integer> keep = Optional.empty();
 
     boolean isGiven() {

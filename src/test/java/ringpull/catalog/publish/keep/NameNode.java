@@ -80,7 +80,8 @@ final class NameNode implements NameSite {
         startedAt = world.time;
         sights.replaceAll((_, sight) -> new Sight(sight.member, Presence.UNSEEN, world.time));
         loop = new NameLoop(this, new HashSet<>());
-        if (!pins.isEmpty() || stored.witnesses().contains(member.id())) {
+        loop.note(stored, member.id());
+        if (!pins.isEmpty()) {
             loop.wake(NAME);
         }
         look();
@@ -228,8 +229,8 @@ final class NameNode implements NameSite {
     }
 
     private void store(NameRecord next) {
-        if (!next.equals(stored) && (next.witnesses().contains(member.id()) || loop.isWatching(NAME))) {
-            loop.wake(NAME);
+        if (!next.equals(stored)) {
+            loop.note(next, member.id());
         }
         stored = next;
     }
@@ -329,7 +330,7 @@ final class NameNode implements NameSite {
             }
         }
         world.interleave();
-        return new Copied(holders, Optional.of("too few takers").filter(_ -> holders.size() < count));
+        return new Copied(holders, List.of(), Optional.of("too few takers").filter(_ -> holders.size() < count));
     }
 
     @Override

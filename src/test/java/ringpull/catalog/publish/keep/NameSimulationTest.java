@@ -173,6 +173,51 @@ class NameSimulationTest {
     }
 
     @Test
+    void aNodeThatHasOnlyReadTheNameRestoresItWhenAllItsWitnessesAndHoldersGo() throws InterruptedException {
+        repeat(5, 20, 20, world -> {
+            Digest root = publish(world);
+            List<NameNode> needed = world.nodes.stream()
+                    .filter(node ->
+                            !node.pins.isEmpty() || node.stored.witnesses().contains(node.member.id()))
+                    .toList();
+            NameNode reader = world.any(
+                    world.nodes.stream().filter(node -> !needed.contains(node)).toList());
+            var _ = world.lookUp(reader);
+            reader.files.add(root);
+            world.settle();
+
+            needed.forEach(world::crash);
+            world.destroyed.addAll(needed);
+            world.pass(Duration.ofMinutes(1));
+            assertThat(problems(world)).contains(ProblemType.NAME_IN_DOUBT);
+            world.pass(PATIENCE.multipliedBy(2).plusMinutes(5));
+
+            assertThat(world.holders(root)).filteredOn(node -> node.isUp).hasSize(2);
+        });
+    }
+
+    @Test
+    void aNodeThatWasCutOffAloneConfirmsNothingAndDisplacesNoWitness() throws InterruptedException {
+        repeat(5, 12, 12, world -> {
+            publish(world);
+            NameNode seed = world.nodes.getFirst();
+            List<Witnesses.Witness> witnesses = seed.stored.witnesses().members();
+            NameNode alone = world.any(world.nodes.stream()
+                    .filter(node -> !seed.stored.witnesses().contains(node.member.id()))
+                    .toList());
+            var _ = world.lookUp(alone);
+            alone.side = 1;
+            world.pass(PATIENCE.plusMinutes(3));
+            assertThat(world.publish(alone, world.newRoot(), Optional.empty())).isFalse();
+
+            alone.side = 0;
+            world.settle();
+
+            assertThat(seed.stored.witnesses().members()).isEqualTo(witnesses);
+        });
+    }
+
+    @Test
     void nodesThatWereDownStayInDoubtUntilTheOthersAreForgotten() throws InterruptedException {
         repeat(10, 5, 5, world -> {
             publish(world);

@@ -7,7 +7,6 @@ import static ringpull.catalog.publish.keep.NameWorld.PATIENCE;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -24,7 +23,7 @@ final class NameStory {
 
     private final NameWorld world;
     private final Random random;
-    private final Set<NameNode> destroyed = new HashSet<>();
+    private final Set<NameNode> destroyed;
 
     /** Whether a limit of the manual applies, so that an old version may be given without a warning. */
     private boolean isBeyondLimits;
@@ -39,6 +38,7 @@ final class NameStory {
     NameStory(NameWorld world) {
         this.world = world;
         this.random = world.random;
+        this.destroyed = world.destroyed;
     }
 
     void run() throws InterruptedException {
@@ -57,7 +57,8 @@ final class NameStory {
                 world.settle();
             }
             hasLongAbsence |= world.time.minus(troubleSince).compareTo(PATIENCE) >= 0;
-            isBeyondLimits |= world.wasTakenOver;
+            // Witnesses that have stopped cleanly are replaced without a warning, and may then be started elsewhere.
+            isBeyondLimits |= world.wasTakenOver && hasStops;
             if (!world.running().isEmpty()) {
                 ask(world.any(world.running()));
             }
@@ -100,6 +101,7 @@ final class NameStory {
                     // Nodes that saw it stop do not know that it runs again.
                     isBeyondLimits |=
                             node.hasStopped && world.nodes.stream().anyMatch(other -> other.side != node.side);
+                    isBeyondLimits |= world.wasTakenOver;
                     boolean hadStopped = node.hasStopped;
                     world.start(node);
                     if (hadStopped) {
@@ -110,6 +112,7 @@ final class NameStory {
             case 11 -> {
                 List<NameNode> cut = some(world.nodes);
                 world.log("cuts off " + cut);
+                isBeyondLimits |= world.wasTakenOver;
                 world.running().forEach(NameNode::look);
                 world.nodes.forEach(node -> node.side = cut.contains(node) ? 1 : 0);
             }
@@ -147,12 +150,15 @@ final class NameStory {
         Duration error = node.clockError;
         boolean isFarAhead = random.nextInt(60) == 0;
         // A node that has not found the record starts the name again.
-        isBeyondLimits |= isFarAhead || !Inquiry.lookUp(node, NAME).record().isKnown();
+        Inquiry before = Inquiry.lookUp(node, NAME);
+        isBeyondLimits |= isFarAhead
+                || !before.record().isKnown()
+                || (world.wasTakenOver && before.quorum().doubt().isPresent());
         node.clockError = isFarAhead ? Duration.ofDays(3) : error;
         var _ = world.publish(
                 node, root, random.nextInt(5) == 0 ? Optional.of(random.nextInt(1, 4)) : Optional.empty());
         node.clockError = error;
-        if (isBeyondLimits || world.wasTakenOver) {
+        if (isBeyondLimits) {
             world.disorder();
         }
     }

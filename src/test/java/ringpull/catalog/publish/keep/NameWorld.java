@@ -10,14 +10,16 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.stream.Stream;
+import ringpull.catalog.publish.record.NameRecord;
 import ringpull.catalog.publish.record.NameVersion;
 import ringpull.catalog.publish.record.Witnesses;
 import ringpull.cluster.ring.Member;
@@ -38,6 +40,7 @@ final class NameWorld {
     final List<NameNode> nodes = new ArrayList<>();
     final List<Published> history = new ArrayList<>();
     final List<String> events = new ArrayList<>();
+    final Set<NameNode> destroyed = new HashSet<>();
     Duration time = Duration.ZERO;
     int transfers;
     double callsLost;
@@ -58,15 +61,14 @@ final class NameWorld {
     /** One command, from the moment at which it could have moved the name. */
     static final class Published {
         final Digest root;
-        final int copies;
-        List<String> holders = List.of();
+
+        long stamp;
 
         /** Whether it has ended with exit code 0, and ran alone. Any other may win later, or never. */
         boolean isOrdered;
 
-        Published(Digest root, int copies) {
+        Published(Digest root) {
             this.root = root;
-            this.copies = copies;
         }
     }
 
@@ -182,19 +184,20 @@ final class NameWorld {
     boolean publish(NameNode node, Digest root, Optional<Integer> copies) throws InterruptedException {
         log(node + " publishes " + root.hex().substring(0, 4)
                 + copies.map(number -> " with copies " + number).orElse(""));
-        PublishRequest.Builder request = PublishRequest.newBuilder()
-                .setName(NAME)
-                .setRoot(root.toString())
-                .setKeep(keep);
+        PublishRequest.Builder request =
+                PublishRequest.newBuilder().setName(NAME).setRoot(root.toString());
+        if (!Inquiry.census(node, NAME).record().keep().isGiven() && keep != NameRecord.DEFAULT_KEEP) {
+            request.setKeep(keep);
+        }
         copies.ifPresent(request::setCopies);
         Inquiry census = Inquiry.census(node, NAME);
-        Published published = new Published(root, copies.orElse(census.record().wantedCopies()));
+        Published published = new Published(root);
         history.add(published);
         node.files.add(root);
         try {
             NameMove.Moved moved = new NameMove(node, request.build())
                     .run(census, List.of(), _ -> node.pin(root), random.nextInt(1_000_000));
-            published.holders = moved.holders();
+            published.stamp = moved.record().find(root).orElseThrow().stamp();
             published.isOrdered = moved.unconfirmed().isEmpty()
                     && history.getLast().equals(published)
                     && moved.record().versions().getFirst().root().equals(root);
@@ -266,17 +269,25 @@ final class NameWorld {
     void released(NameNode node, Digest root) {
         log("  " + node + " releases " + root.hex().substring(0, 4));
         Optional<Published> last =
-                history.reversed().stream().filter(one -> one.root.equals(root)).findFirst();
-        if (last.isEmpty() || !last.get().isOrdered || !last.get().holders.contains(node.toString())) {
+                history.stream().filter(one -> one.root.equals(root)).max(Comparator.comparingLong(one -> one.stamp));
+        // The node cannot keep a version for a publication that it has not heard of.
+        if (last.isEmpty()
+                || node.stored
+                        .find(root)
+                        .filter(known -> known.stamp() == last.get().stamp)
+                        .isEmpty()) {
             return;
         }
-        long rivals = Stream.concat(newer(root).stream(), history.stream().filter(one -> !one.isOrdered))
+        long newer = history.stream()
+                .filter(one -> !one.root.equals(root) && (one.stamp == 0 || one.stamp >= last.get().stamp))
                 .map(one -> one.root)
-                .filter(other -> !other.equals(root))
                 .distinct()
                 .count();
-        if (rivals < keep) {
-            assertThat(holders(root)).as("the copies of a kept version").hasSizeGreaterThanOrEqualTo(last.get().copies);
+        if (newer < keep) {
+            assertThat(holders(root).stream().filter(holder -> !destroyed.contains(holder)))
+                    .as("the copies of a kept version")
+                    .hasSizeGreaterThanOrEqualTo(
+                            node.stored.find(root).orElseThrow().copies());
         }
     }
 

@@ -51,7 +51,7 @@ class NameRecordsTest {
 
     private static NameRecord publish(NameRecord record, int number, Instant now) {
         return record.with(
-                new NameVersion(root(number), record.nextStamp(now, 0), "n", "", 2, List.of("n"), State.KEPT),
+                new NameVersion(root(number), record.nextStamp(now, 0), "n", "", 2, true, List.of("n"), State.KEPT),
                 List.of());
     }
 
@@ -200,7 +200,7 @@ class NameRecordsTest {
 
         assertThatThrownBy(() -> records.change(NAME + "c", known -> publish(known, 1, RIGHT)))
                 .isInstanceOf(RecordFiles.Full.class);
-        assertThat(files.isFull()).isTrue();
+        assertThat(files.hasRoom()).isFalse();
         assertThat(roots(records.change(NAME + 0, known -> publish(known, 2, RIGHT))))
                 .hasSize(2);
     }

@@ -43,26 +43,28 @@ record PublishedExchange(
             answer(question.get());
         } catch (PullFailed e) {
             String why = String.valueOf(e.getMessage());
-            switch (e.reason()) {
-                case NOT_FOUND ->
-                    notFound(
-                            isMain(question.get())
-                                            && !models.wasPublished(
-                                                    question.get().repository())
-                                    ? "RepoNotFound"
-                                    : NO_REVISION,
-                            why);
-                case UNSIGNED, FORBIDDEN, MALFORMED ->
-                    throw new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", e.reason(), why);
-                default -> {
-                    if (!isMain(question.get())) {
-                        throw HubRefusals.unavailable(
-                                new HubFailed(e.reason(), why), request.path().isFile());
-                    }
-                    notFound(NO_REVISION, why);
-                }
+            if (e.reason() == Reason.NOT_FOUND || (isMain(question.get()) && e.reason() != Reason.UNSIGNED)) {
+                notFound(
+                        e.reason() == Reason.NOT_FOUND && asksForRepository(question.get())
+                                ? "RepoNotFound"
+                                : NO_REVISION,
+                        why);
+                return;
             }
+            throw switch (e.reason()) {
+                case UNSIGNED, FORBIDDEN, MALFORMED ->
+                    new Refusal(HttpResponseStatus.FORBIDDEN, "DENIED", e.reason(), why);
+                default ->
+                    HubRefusals.unavailable(
+                            new HubFailed(e.reason(), why), request.path().isFile());
+            };
         }
+    }
+
+    /** Whether the client only asks if the model exists. A download names its revision. */
+    private boolean asksForRepository(HubQuestion question) {
+        return question.route() == HubQuestion.Route.INFO
+                && !request.path().text().contains("/revision/");
     }
 
     private static boolean isMain(HubQuestion question) {

@@ -14,6 +14,7 @@ import ringpull.catalog.publish.record.Witnesses;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.v1.NameState.Standing;
 
 /** Asks the members that may know a name, and brings them up to date. Used by one thread, which it blocks. */
 public final class Inquiry {
@@ -167,11 +168,26 @@ public final class Inquiry {
                 .filter(reply -> !reply.member().id().equals(ring.self().id()));
     }
 
+    /** Whether a node has said that it has no pin of this version. */
+    boolean denies(String node, Digest root) {
+        return replies.values().stream()
+                .anyMatch(reply -> reply.member().name().equals(node)
+                        && reply.standing() != Standing.UNKNOWN
+                        && !reply.pinned().contains(root));
+    }
+
     boolean hasAllReplies() {
         return replies.size() == asked.size();
     }
 
-    /** The members that have confirmed a pin of this version. */
+    /** The members that have confirmed a pin of this version. Only they can replace another pin. */
+    List<NameReply> pinners(Digest root) {
+        return holders(root).stream()
+                .filter(reply -> reply.standing() != Standing.UNKNOWN)
+                .toList();
+    }
+
+    /** The same, and the members of 0.9.0 that seem to have one. */
     List<NameReply> holders(Digest root) {
         return replies.values().stream()
                 .filter(reply -> reply.pinned().contains(root))

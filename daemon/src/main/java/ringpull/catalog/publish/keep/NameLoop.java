@@ -19,10 +19,13 @@ import ringpull.catalog.publish.keep.NameSite.Copied;
 import ringpull.catalog.publish.keep.NameWatch.Findings;
 import ringpull.catalog.publish.keep.NameWatch.Shortage;
 import ringpull.catalog.publish.keep.RingPicture.Presence;
+import ringpull.catalog.publish.record.NameRecord;
+import ringpull.catalog.publish.record.RecordFiles;
 import ringpull.catalog.publish.record.Witnesses;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.Digest;
+import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
@@ -46,6 +49,10 @@ public final class NameLoop {
     private final NameSite site;
     private final Set<String> woken;
     private final Map<String, Watched> watched = new ConcurrentHashMap<>();
+
+    /** The witnesses of each name that keeps versions. If all of them go, any node that has the record looks after the name. */
+    private final Map<String, List<Witnesses.Witness>> witnesses = Caches.map(RecordFiles.FILES_MAX);
+
     private Map<MemberId, State> states = Map.of();
     private List<Object> ringState = List.of();
 
@@ -53,12 +60,12 @@ public final class NameLoop {
     private record State(String name, long epoch, Presence presence, boolean isStaying) {}
 
     /** @param pause how long after its end the next one may begin */
-    private record Repair(Copied result, Duration ended, Duration pause) {}
+    private record Repair(Copied result, Set<String> refusers, Duration ended, Duration pause) {}
 
     /** Times are uptimes. */
     private static final class Watched {
         final NameWatch watch;
-        volatile Findings findings = new Findings(Optional.empty(), List.of(), Set.of(), false, true);
+        volatile Findings findings = new Findings(Optional.empty(), List.of(), Set.of(), false, Optional.empty(), true);
         volatile Duration dueAt = Duration.ZERO;
         volatile Duration pause = PAUSE_MIN;
         volatile List<MemberId> keepers = List.of();
@@ -82,13 +89,23 @@ public final class NameLoop {
         woken.add(name);
     }
 
+    /** Takes note of a record that this node has found or changed. Thread-safe, and does not block. */
+    public void note(NameRecord record, MemberId self) {
+        List<Witnesses.Witness> members =
+                record.kept().isEmpty() ? List.of() : record.witnesses().members();
+        witnesses.compute(record.name(), (_, _) -> members.isEmpty() ? null : members);
+        if (record.witnesses().contains(self) || isWatching(record.name())) {
+            wake(record.name());
+        }
+    }
+
     public boolean isWatching(String name) {
         return watched.containsKey(name);
     }
 
     /** The names that need a {@link #check} now. */
     public List<String> due() {
-        if (woken.isEmpty() && watched.isEmpty()) {
+        if (woken.isEmpty() && watched.isEmpty() && witnesses.isEmpty()) {
             return List.of();
         }
         RingPicture ring = site.ring();
@@ -134,10 +151,16 @@ public final class NameLoop {
         boolean concernsAll = !nextRingState.equals(ringState);
         states = now;
         ringState = nextRingState;
+        witnesses.forEach((name, members) -> {
+            if (members.stream().noneMatch(witness -> ring.live(witness.id()).isPresent())) {
+                wake(name);
+            }
+        });
         watched.forEach((name, one) -> {
             Findings findings = one.findings;
             if (concernsAll
-                    || !findings.isSettled()
+                    || !findings.shortages().isEmpty()
+                    || findings.doubt().isPresent()
                     || findings.nodes().stream().anyMatch(changed::contains)
                     || !one.keepers.equals(keepers(name))) {
                 wake(name);
@@ -169,7 +192,7 @@ public final class NameLoop {
                 .keySet()
                 .removeIf(root ->
                         shortages.stream().noneMatch(shortage -> shortage.root().equals(root)));
-        one.dueAt = site.ring().uptime().plus(isSettled ? PERIOD : one.pause);
+        one.dueAt = site.ring().uptime().plus(isSettled ? one.findings.awaited().orElse(PERIOD) : one.pause);
         one.pause = Comparators.min(one.pause.multipliedBy(2), PAUSE_MAX);
         if (!one.findings.isNeeded()) {
             watched.remove(name);
@@ -178,23 +201,32 @@ public final class NameLoop {
 
     /** Has one missing copy made, and blocks until it is on disk. Current versions come first. Returns false if none was due. */
     public boolean repair() throws InterruptedException {
-        if (shortages().allMatch(shortage -> shortage.takers().isEmpty())) {
+        if (shortages().noneMatch(Shortage::isDue)) {
             return false;
         }
         RingPicture ring = site.ring();
         Optional<Shortage> next = shortages()
-                .filter(shortage -> !shortage.takers().isEmpty())
+                .filter(Shortage::isDue)
                 .filter(shortage -> lastRepair(shortage)
                         .filter(last -> last.ended.plus(last.pause).compareTo(shortage.countedAt()) >= 0)
                         .isEmpty())
                 .min(Comparator.comparing((Shortage shortage) -> !shortage.isCurrent())
-                        .thenComparing(Shortage::copies)
+                        .thenComparing(shortage -> shortage.copies().size())
                         .thenComparing(Shortage::name));
         if (next.isEmpty()) {
             return false;
         }
         Shortage shortage = next.get();
-        Copied copied = site.copy(shortage.order(), shortage.takers(), 1);
+        // Every member gets its turn before one is asked again.
+        Set<String> refusers =
+                new HashSet<>(lastRepair(shortage).map(Repair::refusers).orElse(Set.of()));
+        List<Member> takers = takers(shortage, refusers);
+        if (takers.isEmpty()) {
+            refusers.clear();
+            takers = takers(shortage, refusers);
+        }
+        Copied copied = site.copy(shortage.order(), takers, 1);
+        refusers.addAll(copied.refusers());
         Duration pause = copied.failure().isEmpty()
                 ? Duration.ZERO
                 : lastRepair(shortage)
@@ -202,10 +234,17 @@ public final class NameLoop {
                         .orElse(Duration.ZERO)
                         .multipliedBy(2)
                         .plus(PAUSE_MAX);
-        Repair repair = new Repair(copied, site.ring().uptime(), Comparators.min(pause, ring.patience()));
+        Repair repair = new Repair(copied, refusers, site.ring().uptime(), Comparators.min(pause, ring.patience()));
         Optional.ofNullable(watched.get(shortage.name())).ifPresent(one -> one.repairs.put(shortage.root(), repair));
         wake(shortage.name());
         return true;
+    }
+
+    private List<Member> takers(Shortage shortage, Set<String> except) {
+        List<Member> all = site.takers(shortage.name()).stream()
+                .filter(taker -> !except.contains(taker.name()))
+                .toList();
+        return Placement.choose(all, shortage.copies(), site.cachers(shortage.root()), 1);
     }
 
     private Optional<Repair> lastRepair(Shortage shortage) {
@@ -269,7 +308,7 @@ public final class NameLoop {
                         .limit(3)
                         .map(one -> (one.isCurrent() ? "the current version " : "version ")
                                 + one.root().hex().substring(0, DIGITS)
-                                + (one.isLost() ? "" : " has " + one.copies() + " of " + one.wanted()))
+                                + (one.isLost() ? "" : " has " + one.copies().size() + " of " + one.wanted()))
                         .collect(Collectors.joining(", "))
                 + (shortages.size() > 3 ? ", ..." : "");
     }

@@ -2,7 +2,6 @@ package ringpull.catalog.publish.keep;
 
 import io.grpc.Status;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -57,7 +56,7 @@ public final class NameMove {
         return request.hasKeep() ? request.getKeep() : record.keptVersions();
     }
 
-    /** Applies a lower number of versions before the files are added, because they may need the space. The current version stays. */
+    /** Applies a lower number of versions before the publication, for a store that needs their space. The current version stays. */
     public void lowerKeep(Inquiry census, int jitter) throws IOException, InterruptedException {
         int keep = Math.max(1, keep(census.record()));
         if (keep < census.record().keptVersions() && !census.quorum().isRefused()) {
@@ -89,18 +88,21 @@ public final class NameMove {
         boolean isCopied =
                 isPinned && (purpose == Purpose.DEMANDED || before.ring().allowsCopies());
         Copied copied = copy(order, List.of(self), others, isCopied ? asked - 1 : 0);
+        if (copied.failure().isPresent() && keep < before.record().keptVersions()) {
+            lowerKeep(before, jitter);
+            copied = copy(order, List.of(self), others, asked - 1);
+        }
+        // The copies may have taken so long that the first ones were given up.
+        Inquiry inquiry = Inquiry.census(site, name, copied.holders());
+        copied = replaceReleased(order, inquiry, copied);
         if (purpose == Purpose.DEMANDED && copied.failure().isPresent()) {
             throw Status.FAILED_PRECONDITION
                     .withDescription(
                             name + " was not changed: " + copied.failure().get())
                     .asRuntimeException();
         }
-        List<String> holders = new ArrayList<>(copied.holders());
         own.set(keep);
-        holders.addFirst(self.name());
-
-        // The copies may have taken long.
-        Inquiry inquiry = Inquiry.census(site, name, holders);
+        List<String> holders = withSelf(self, copied.holders());
         Optional<Witnesses> first = new WitnessChoice(inquiry, site.now()).first();
         var _ = site.change(name, known -> {
             long stamp = known.nextStamp(site.now(), jitter);
@@ -108,7 +110,7 @@ public final class NameMove {
                     .filter(NameVersion::isKept)
                     .map(kept -> kept.copies() > 0
                             ? kept.copies()
-                            : before.copies(root).size())
+                            : before.pinners(root).size())
                     .orElse(0);
             NameVersion version = new NameVersion(
                     root,
@@ -116,6 +118,7 @@ public final class NameMove {
                     self.name(),
                     request.getPod(),
                     Math.min(NameRecord.COPIES_MAX, Math.max(asked, promised)),
+                    true,
                     holders,
                     keep > 0 ? NameVersion.State.KEPT : NameVersion.State.RELEASED);
             return known.with(version, deltas)
@@ -123,36 +126,50 @@ public final class NameMove {
                     .withKeep(request.hasKeep() ? new Setting(stamp, keep) : Setting.UNSET)
                     .with(first.orElse(known.witnesses()));
         });
-        boolean isStored = inquiry.spread();
-        Optional<String> unconfirmed =
-                isStored ? Optional.empty() : Optional.of(inquiry.quorum().whyNotStored());
+        var _ = inquiry.spread();
+        Optional<String> unconfirmed = inquiry.quorum().unconfirmed();
 
         // Another command may have released a pin before the name moved.
-        Optional<String> shortage = copied.failure();
         if (inquiry.record().kept().stream().anyMatch(version -> version.root().equals(root))) {
             if (site.pins(name).stream().noneMatch(pin -> pin.root().equals(root))) {
                 own.set(keep);
             }
-            List<Member> counted = Stream.concat(Stream.of(self), inquiry.copies(root).stream())
-                    .filter(member -> holders.contains(member.name()))
-                    .toList();
-            int made = holders.size();
-            holders.retainAll(counted.stream().map(Member::name).toList());
-            Copied again = copy(order, counted, List.of(), made - holders.size());
-            holders.addAll(again.holders());
-            shortage = shortage.or(again::failure);
+            copied = replaceReleased(order, inquiry, copied);
         }
         Retention.releaseReplaced(site, inquiry);
         boolean isExcused = purpose == Purpose.DEFAULT && !inquiry.ring().canHaveSecondCopy();
         return new Moved(
-                inquiry.record(), isPinned ? holders : List.of(), shortage.filter(_ -> !isExcused), unconfirmed);
+                inquiry.record(),
+                isPinned ? withSelf(self, copied.holders()) : List.of(),
+                copied.failure().filter(_ -> !isExcused),
+                unconfirmed);
+    }
+
+    private static List<String> withSelf(Member self, List<String> others) {
+        return Stream.concat(Stream.of(self.name()), others.stream()).toList();
+    }
+
+    /** Makes the copies again that their holders no longer confirm. */
+    private Copied replaceReleased(CopyOrder order, Inquiry census, Copied made) throws InterruptedException {
+        List<String> left = made.holders().stream()
+                .filter(holder -> order.keep() == 0 || !census.denies(holder, order.root()))
+                .toList();
+        List<Member> placed = withSelf(census.ring().self(), left).stream()
+                .flatMap(holder -> census.ring().named(holder).stream())
+                .map(RingPicture.Node::member)
+                .toList();
+        Copied again = copy(order, placed, List.of(), made.holders().size() - left.size());
+        return new Copied(
+                Stream.concat(left.stream(), again.holders().stream()).toList(),
+                made.refusers(),
+                made.failure().or(again::failure));
     }
 
     /** @param first members that have the version already, and only confirm it */
     private Copied copy(CopyOrder order, List<Member> holders, List<Member> first, int count)
             throws InterruptedException {
         if (count <= 0) {
-            return new Copied(List.of(), Optional.empty());
+            return new Copied(List.of(), List.of(), Optional.empty());
         }
         List<Member> placed = Stream.concat(holders.stream(), first.stream()).toList();
         List<Member> further = Placement.choose(

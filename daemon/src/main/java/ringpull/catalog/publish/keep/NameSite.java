@@ -85,7 +85,12 @@ public interface NameSite {
 
     /**
      * @param holders the names of the members that have pinned the version
-     * @param failure present if they are too few
+     * @param refusers the names of those that were tried in vain
+     * @param failure present if the holders are too few
      */
-    record Copied(List<String> holders, Optional<String> failure) {}
+    record Copied(List<String> holders, List<String> refusers, Optional<String> failure) {
+        public static Copied failed(String why) {
+            return new Copied(List.of(), List.of(), Optional.of(why));
+        }
+    }
 }

@@ -3,6 +3,7 @@ package ringpull.catalog.publish.keep;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,16 +33,16 @@ final class NameWatch {
     /**
      * A kept version with too few copies.
      *
-     * @param takers not empty if this node must order a copy now
+     * @param isDue whether this node must order a copy now
      * @param countedAt the uptime at which the census began
      */
     record Shortage(
             CopyOrder order,
             boolean isCurrent,
-            int copies,
+            List<Member> copies,
             int wanted,
             boolean isLost,
-            List<Member> takers,
+            boolean isDue,
             Duration countedAt) {
         String name() {
             return order.name();
@@ -54,7 +55,8 @@ final class NameWatch {
 
     /**
      * @param nodes the names of the witnesses and holders. A change of one of them needs another check
-     * @param isSettled false if time alone can change the result
+     * @param isSettled false if the result may change at any time
+     * @param awaited for how much longer an absent witness is waited for
      * @param isNeeded false if this node has nothing more to do with the name
      */
     record Findings(
@@ -62,6 +64,7 @@ final class NameWatch {
             List<Shortage> shortages,
             Set<String> nodes,
             boolean isSettled,
+            Optional<Duration> awaited,
             boolean isNeeded) {}
 
     NameWatch(NameSite site, String name) {
@@ -85,6 +88,11 @@ final class NameWatch {
             var _ = site.change(name, known -> known.with(next.get()));
             var _ = census.spread();
         }
+        if (choice.isInCharge()
+                && !census.record().witnesses().members().isEmpty()
+                && census.quorum().isStored()) {
+            Retention.countInherited(site, census);
+        }
         Retention.releaseReplaced(site, census);
 
         Quorum quorum = census.quorum();
@@ -104,8 +112,13 @@ final class NameWatch {
                                 holders())
                         .collect(Collectors.toSet()),
                 (quorum.isStored() || !record.isKnown())
-                        && quorum.absentees().isEmpty()
+                        && quorum.absentees().stream().map(quorum::absence).allMatch(census.ring()::isAwaited)
                         && versions.values().stream().allMatch(VersionWatch::isSettled),
+                quorum.absentees().stream()
+                        .map(witness -> census.ring()
+                                .patience()
+                                .minus(quorum.absence(witness).lasted()))
+                        .min(Comparator.naturalOrder()),
                 doubt.isPresent()
                         || !pins.isEmpty()
                         || witnesses.contains(census.ring().self().id()));
@@ -149,16 +162,13 @@ final class NameWatch {
                     && census.ring().allowsCopies();
             if (copies.size() < wanted) {
                 boolean isLost = census.holders(root).isEmpty();
-                List<Member> takers = isDue && !(isLost && site.cachers(root).isEmpty())
-                        ? Placement.choose(site.takers(name), copies, site.cachers(root), 1)
-                        : List.of();
                 shortages.add(new Shortage(
                         new CopyOrder(name, root, List.of(), record.keptVersions(), false, Purpose.of(record)),
                         version.stamp() == record.stamp(),
-                        copies.size(),
+                        copies,
                         wanted,
                         isLost,
-                        takers,
+                        isDue && !(isLost && site.cachers(root).isEmpty()),
                         census.ring().uptime()));
             }
             if (watch.isReleaseDue(census.ring(), isSurplus(census, version))) {
@@ -179,7 +189,7 @@ final class NameWatch {
                 .map(NameReply::member)
                 .toList();
         Member self = census.ring().self();
-        return version.copies() > 0
+        return version.isPromised()
                 && census.quorum().doubt().isEmpty()
                 && reliable.stream().anyMatch(member -> member.id().equals(self.id()))
                 && Placement.isSurplus(name, self, reliable, version.copies());

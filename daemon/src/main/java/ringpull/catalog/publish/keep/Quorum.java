@@ -54,8 +54,8 @@ public final class Quorum {
         }
         // The survivor of two does not wait, because it could never have a majority.
         boolean isWaiting = witnesses.size() > 2
-                && count(absence -> absence.presence() == Presence.VANISHED && !ring.isOverdue(absence)) > 0;
-        boolean hasKeptRunning = 2 * (votes + count(Absence::wasSeen)) > witnesses.size();
+                && wouldHaveMajority(absence -> absence.presence() == Presence.VANISHED && ring.isAwaited(absence));
+        boolean hasKeptRunning = wouldHaveMajority(Absence::wasSeen);
         return Optional.of(new Doubt(isWaiting || !hasKeptRunning, silent(absentees().stream())));
     }
 
@@ -87,14 +87,34 @@ public final class Quorum {
         if (witnesses.isEmpty()) {
             return replies.values().stream().filter(this::hasStored).count() > 1 || isWholeRing();
         }
-        long stored = voters().stream().filter(this::hasStored).count();
-        // The other half will be in doubt after its restart.
-        long stopped = count(absence -> absence.presence() == Presence.STOPPED);
-        return 2 * stored > witnesses.size() || (2 * stored == witnesses.size() && stored == stopped);
+        return suffice(voters().stream().filter(this::hasStored).count());
     }
 
-    /** Why {@link #isStored} is false. */
-    String whyNotStored() {
+    /** The same, but a witness counts even if its disk has failed. Such witnesses could otherwise never be replaced. */
+    boolean isAgreed() {
+        return suffice(
+                voters().stream().filter(reply -> reply.record().equals(record)).count());
+    }
+
+    /** Half suffices if the other half has stopped, because that will be in doubt after its restart. */
+    private boolean suffice(long count) {
+        return 2 * count > witnesses.size()
+                || (2 * count == witnesses.size() && count == count(absence -> absence.presence() == Presence.STOPPED));
+    }
+
+    /** Whether the return of these absent witnesses would give a majority. */
+    boolean wouldHaveMajority(Predicate<Absence> returns) {
+        return 2 * (voters().size() + count(returns)) > witnesses.size();
+    }
+
+    /** Why other nodes may not find this record. A single node that is cut off from several confirms nothing. */
+    Optional<String> unconfirmed() {
+        return !isStored()
+                ? Optional.of(whyNotStored())
+                : Optional.of("no other node has recorded it").filter(_ -> replies.size() == 1 && lost().size() > 1);
+    }
+
+    private String whyNotStored() {
         String names = names(witnesses.stream().filter(witness -> {
             NameReply reply = replies.get(witness.id());
             return reply == null || !hasStored(reply);

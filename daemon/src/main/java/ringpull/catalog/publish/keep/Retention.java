@@ -17,16 +17,28 @@ public final class Retention {
 
     private Retention() {}
 
-    /** The number of copies that a kept version must have. 0 if the record does not say, and none is restored. */
+    /** The number of copies that a kept version must have. 0 if the record does not say. */
     public static int wantedCopies(Inquiry inquiry, NameVersion version) {
-        NameRecord record = inquiry.record();
-        int copies = version.copies() > 0
+        return inquiry.record().copies().isGiven() || inquiry.ring().canHaveSecondCopy()
                 ? version.copies()
-                : version.stamp() == record.stamp()
-                                && !record.witnesses().members().isEmpty()
-                        ? record.wantedCopies()
-                        : 0;
-        return record.copies().isGiven() || inquiry.ring().canHaveSecondCopy() ? copies : Math.min(1, copies);
+                : Math.min(1, version.copies());
+    }
+
+    /** A version that 0.9.0 has published keeps the copies that it has now, and the current one gets at least the name's number. */
+    static void countInherited(NameSite site, Inquiry census) throws IOException, InterruptedException {
+        NameRecord record = census.record();
+        NameRecord counted = record.withFoundCopies(version -> {
+            int found = version.isKept()
+                    ? Math.min(
+                            NameRecord.COPIES_MAX,
+                            census.pinners(version.root()).size())
+                    : 0;
+            return found > 0 && version.stamp() == record.stamp() ? Math.max(found, record.wantedCopies()) : found;
+        });
+        if (!counted.equals(record)) {
+            var _ = site.change(record.name(), _ -> counted);
+            var _ = census.spread();
+        }
     }
 
     /**
@@ -41,11 +53,11 @@ public final class Retention {
         Set<NameVersion> replaced = new HashSet<>();
         int newer = 0;
         for (NameVersion version : record.versions()) {
-            boolean isHeld = !inquiry.holders(version.root()).isEmpty();
+            boolean isHeld = !inquiry.pinners(version.root()).isEmpty();
             // An absent holder of a version from 0.9.0 may remember a higher number of versions.
             if (version.isKept()
                     && newer >= record.keptVersions()
-                    && (isHeld || version.copies() > 0 || record.keep().isGiven())) {
+                    && (isHeld || version.isPromised() || record.keep().isGiven())) {
                 replaced.add(version);
             }
             newer += version.isKept() && isHeld ? 1 : 0;
@@ -91,8 +103,9 @@ public final class Retention {
 
     /** Whether the name keeps a version, and the other members have too few copies without this node's. */
     public static boolean needsOwnCopy(Inquiry census, Digest root) {
-        long others = census.copies(root).stream()
-                .filter(member -> !member.id().equals(census.ring().self().id()))
+        long others = census.pinners(root).stream()
+                .filter(reply -> !reply.isDrained()
+                        && !reply.member().id().equals(census.ring().self().id()))
                 .count();
         return census.record().kept().stream()
                 .anyMatch(

@@ -34,7 +34,7 @@ final class WitnessChoice {
     boolean isInCharge() {
         return inquiry.quorum().voters().stream()
                 .filter(reply -> reply.standing() != Standing.UNKNOWN)
-                .min(Comparator.comparing(NameReply::isLeaving))
+                .min(Comparator.comparing(reply -> reply.isLeaving() || !reply.isSaved()))
                 .map(first -> first.member().id().equals(ring.self().id()))
                 .orElse(true);
     }
@@ -60,9 +60,29 @@ final class WitnessChoice {
             return first();
         }
         Witnesses before = inquiry.record().witnesses();
-        Optional<Witnesses> next = quorum.isStored() ? step(before, quorum) : takeOver(before, quorum);
+        Optional<Witnesses> next = quorum.isAgreed() ? restore(before) : takeOver(before, quorum);
+        if (next.isEmpty() && quorum.isAgreed()) {
+            next = step(before, quorum);
+        }
         // Asking the candidates may have brought another list.
         return next.filter(_ -> inquiry.record().witnesses().equals(before));
+    }
+
+    /** When a partition ends, the witnesses that were given up for lost return together. A node that was cut off must not displace them. */
+    private Optional<Witnesses> restore(Witnesses before) {
+        List<Witness> back = before.lost().stream()
+                .filter(witness -> inquiry.replies().stream()
+                        .anyMatch(reply -> reply.member().id().equals(witness.id())
+                                && reply.record().equals(inquiry.record())))
+                .toList();
+        return back.isEmpty()
+                ? Optional.empty()
+                : Optional.of(before.next(
+                        Stream.concat(back.stream(), before.members().stream())
+                                .distinct()
+                                .limit(Witnesses.WANTED)
+                                .toList(),
+                        List.of()));
     }
 
     private Optional<Witnesses> step(Witnesses before, Quorum quorum) throws InterruptedException {
@@ -76,7 +96,7 @@ final class WitnessChoice {
                         absent.stream().filter(witness -> ring.isOverdue(quorum.absence(witness))))
                 .findFirst();
         List<Witness> leaving = quorum.voters().stream()
-                .filter(NameReply::isLeaving)
+                .filter(reply -> reply.isLeaving() || !reply.isSaved())
                 .flatMap(reply -> members.stream()
                         .filter(one -> one.id().equals(reply.member().id())))
                 .toList();
@@ -106,11 +126,7 @@ final class WitnessChoice {
 
     /** Nodes that have waited long enough for a majority continue without it. */
     private Optional<Witnesses> takeOver(Witnesses before, Quorum quorum) throws InterruptedException {
-        if (quorum.isRefused()
-                || 2 * quorum.voters().size() > quorum.witnesses().size()
-                || quorum.absentees().stream()
-                        .map(quorum::absence)
-                        .anyMatch(one -> one.wasSeen() && ring.isAwaited(one))) {
+        if (quorum.isRefused() || quorum.wouldHaveMajority(absence -> absence.wasSeen() && ring.isAwaited(absence))) {
             return Optional.empty();
         }
         List<Witness> members = Stream.concat(
@@ -143,7 +159,7 @@ final class WitnessChoice {
                 .map(Node::member)
                 .toList());
         return inquiry.replies().stream()
-                .filter(reply -> reply.isStaying() && isNew(reply.member()))
+                .filter(reply -> reply.isStaying() && reply.isSaved() && isNew(reply.member()))
                 .flatMap(reply ->
                         Stream.ofNullable(ring.nodes().get(reply.member().id())))
                 .collect(Comparators.least(Witnesses.WANTED, best))

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import ringpull.catalog.publish.record.NameVersion.State;
@@ -124,7 +125,7 @@ public record NameRecord(
 
     /** Whether the record decides what is pinned. Until a node of 0.10.0 has published under the name, no pin is released for it. */
     public boolean ownsPins() {
-        return keep.isGiven() || versions.stream().anyMatch(version -> version.copies() > 0);
+        return keep.isGiven() || versions.stream().anyMatch(NameVersion::isPromised);
     }
 
     public NameRecord merge(NameRecord other) {
@@ -182,6 +183,14 @@ public record NameRecord(
     /** Adopts the number of versions that a node has remembered for itself. Of all nodes' numbers, the highest counts. */
     public NameRecord withKeepOfNode(int number) {
         return number == keptVersions() ? this : withKeep(new Setting(Setting.FOUND, number));
+    }
+
+    /** Sets the copies of the versions that have no number yet. */
+    public NameRecord withFoundCopies(ToIntFunction<NameVersion> found) {
+        List<NameVersion> counted = versions.stream()
+                .map(version -> version.copies() == 0 ? version.withCopies(found.applyAsInt(version)) : version)
+                .toList();
+        return new NameRecord(name, counted, deltas, copies, keep, removedUpTo, witnesses);
     }
 
     /** Moves the selected versions forward to a state. */

@@ -13,11 +13,19 @@ import ringpull.core.blob.Digest;
  * @param stamp microseconds since 1970, or more if an earlier publication was dated later
  * @param publisher the name of a node; empty if it is unknown
  * @param pod {@code NAMESPACE/NAME}; empty unless a Pod has published it
- * @param copies the number that it was published with; 0 if a node of 0.9.0 has published it
+ * @param copies the number that it must keep; 0 if that is unknown
+ * @param isPromised whether it was published with that number. For a publication by 0.9.0, the copies are counted later
  * @param holders the names of the nodes that pinned it at first. They are asked before their announcements arrive
  */
 public record NameVersion(
-        Digest root, long stamp, String publisher, String pod, int copies, List<String> holders, State state) {
+        Digest root,
+        long stamp,
+        String publisher,
+        String pod,
+        int copies,
+        boolean isPromised,
+        List<String> holders,
+        State state) {
     /** Stamps up to this one only order the versions whose time was not recorded. */
     static final long UNDATED_MAX = NameRecord.VERSIONS_MAX;
 
@@ -51,15 +59,21 @@ public record NameVersion(
     }
 
     NameVersion atLeast(State next) {
-        return next.compareTo(state) > 0 ? new NameVersion(root, stamp, publisher, pod, copies, holders, next) : this;
+        return next.compareTo(state) > 0
+                ? new NameVersion(root, stamp, publisher, pod, copies, isPromised, holders, next)
+                : this;
     }
 
     NameVersion at(long otherStamp) {
-        return new NameVersion(root, otherStamp, publisher, pod, copies, holders, state);
+        return new NameVersion(root, otherStamp, publisher, pod, copies, isPromised, holders, state);
+    }
+
+    NameVersion withCopies(int found) {
+        return new NameVersion(root, stamp, publisher, pod, found, isPromised, holders, state);
     }
 
     NameVersion anonymous() {
-        return new NameVersion(root, stamp, "", "", copies, holders, state);
+        return new NameVersion(root, stamp, "", "", copies, isPromised, holders, state);
     }
 
     /** The later of two publications of a version. If they are the same one, either may lack fields. */
@@ -73,6 +87,7 @@ public record NameVersion(
                         higher(publisher, other.publisher),
                         higher(pod, other.pod),
                         Math.max(copies, other.copies),
+                        isPromised || other.isPromised,
                         String.join(" ", holders).compareTo(String.join(" ", other.holders)) > 0
                                 ? holders
                                 : other.holders,

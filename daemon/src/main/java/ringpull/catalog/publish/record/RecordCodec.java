@@ -63,6 +63,7 @@ public final class RecordCodec {
             Terms.Builder terms = Terms.newBuilder()
                     .setState(Terms.State.valueOf(version.state().name()))
                     .setCopies(version.copies())
+                    .setIsPromised(version.isPromised())
                     .addAllHolders(holders <= HOLDERS_MAX ? version.holders() : List.of())
                     .setPod(version.pod());
             String root = version.root().toString();
@@ -139,6 +140,7 @@ public final class RecordCodec {
                 nodeName(publisher),
                 Ascii.truncate(terms.getPod(), POD_CHARS_MAX, ""),
                 Math.clamp(terms.getCopies(), 0, NameRecord.COPIES_MAX),
+                terms.getIsPromised(),
                 terms.getHoldersList().stream()
                         .limit(NameRecord.COPIES_MAX)
                         .map(RecordCodec::nodeName)

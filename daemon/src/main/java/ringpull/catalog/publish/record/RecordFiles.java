@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -25,10 +26,14 @@ import ringpull.v1.PublishedVersion;
 public final class RecordFiles {
     public static final int FILES_MAX = 4_096;
 
+    private static final Duration FULL_ASSUMED = Duration.ofMinutes(1);
+
     private final Path folder;
     private final StateDisk disk;
     private final Function<NameRecord, Worth> worth;
-    private volatile boolean isFull;
+
+    /** Until then, the folder is assumed to have nothing to give up, because finding that out reads all files. */
+    private long fullUntilNanos = System.nanoTime();
 
     /** What is lost with a record. A full folder gives up the least valuable one that was written longest ago. */
     public enum Worth {
@@ -68,7 +73,9 @@ public final class RecordFiles {
     public synchronized void write(String key, MessageLite content) throws IOException {
         makeRoom(key);
         WholeFile.write(file(key), folder.resolve("next"), content.toByteArray());
-        isFull = false; // a record may have lost its worth
+        if (isFull() && record(file(key)).map(worth).orElse(Worth.CACHED) != Worth.NEEDED) {
+            fullUntilNanos = System.nanoTime();
+        }
     }
 
     /** Fails unless a file can be written under this key. */
@@ -76,12 +83,27 @@ public final class RecordFiles {
         disk.require();
         WholeFile.createDirectories(
                 folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        List<Path> files = Files.exists(file(key)) ? List.of() : list();
-        if (files.size() >= FILES_MAX) {
-            Optional<Path> victim = leastValuable(files);
-            isFull = victim.isEmpty();
-            Files.delete(victim.orElseThrow(Full::new));
+        Optional<Path> victim = Files.exists(file(key)) ? Optional.empty() : victim();
+        if (victim.isPresent()) {
+            Files.delete(victim.get());
         }
+    }
+
+    /** The file that a new one would replace; empty if there is room. */
+    private Optional<Path> victim() throws IOException {
+        if (!isFull()) {
+            List<Path> files = list();
+            Optional<Path> victim = files.size() < FILES_MAX ? Optional.empty() : leastValuable(files);
+            if (files.size() < FILES_MAX || victim.isPresent()) {
+                return victim;
+            }
+            fullUntilNanos = System.nanoTime() + FULL_ASSUMED.toNanos();
+        }
+        throw new Full();
+    }
+
+    private boolean isFull() {
+        return fullUntilNanos - System.nanoTime() > 0;
     }
 
     private Optional<Path> leastValuable(List<Path> files) throws IOException {
@@ -102,9 +124,14 @@ public final class RecordFiles {
         return empty;
     }
 
-    /** Whether the last attempt to make room has failed. */
-    public boolean isFull() {
-        return isFull;
+    /** Whether another record could be written. */
+    public synchronized boolean hasRoom() {
+        try {
+            var _ = victim();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** Reads every record. */
