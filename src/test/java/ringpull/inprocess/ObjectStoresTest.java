@@ -197,6 +197,47 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(store.requests).anyMatch(request -> request.text().contains("first"));
     }
 
+    private List<ObjectStore.Request> requestsForObjects() {
+        List<ObjectStore.Request> sent = store.requests.stream()
+                .filter(request -> !request.key().isEmpty())
+                .toList();
+        store.requests.clear();
+        return sent;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "false, true", "true, false"})
+    void smallFilesLeaveTheBucketOnceAndItChecksEachReader(boolean isPrivate, boolean listsSentTags) throws Exception {
+        int files = 70;
+        for (int i = 1; i < files; i++) {
+            store.objects.put("m/file-" + i, utf8("content " + i));
+        }
+        if (!listsSentTags) {
+            store.pages = page -> page.replace("<ETag>\"", "<ETag>\"listed-");
+        }
+        List<LocalNode> nodes = members(isPrivate, "");
+
+        pull(nodes.getFirst(), 0, FOLDER);
+
+        List<ObjectStore.Request> first = requestsForObjects();
+        assertThat(first).filteredOn(ObjectStore.Request::isDownload).hasSize(files);
+        assertThat(first).hasSize((listsSentTags ? files : 2 * files) + 1);
+
+        // Members announce in order.
+        nodes.getFirst().awaitIdle();
+        KnownBlob later = KnownBlob.random(1, 1_000);
+        nodes.getFirst().add(later);
+        nodes.getLast().awaitHolder(nodes.getFirst().name(), later.digest());
+        to = temp.resolve("second");
+        store.rule = request -> request.key().equals("m/file-7") ? "403 AccessDenied" : "";
+
+        assertThat(pull(nodes.getLast(), 1, FOLDER).err()).contains("1 of " + files + " pulls failed");
+
+        assertThat(requestsForObjects()).noneMatch(ObjectStore.Request::isDownload);
+        assertThat(to.toFile().list()).hasSize(files - 1).doesNotContain("file-7");
+        assertThat(to.resolve("file-69")).hasContent("content 69");
+    }
+
     @Test
     void anAnonymousPullIsPublic() throws Exception {
         Files.delete(temp.resolve("credentials"));
@@ -647,7 +688,7 @@ class ObjectStoresTest extends LocalRingFixture {
         assertThat(ran.json().path("bytes_from_origin").asInt()).isEqualTo("x/./y".length());
         assertThat(store.requests)
                 .filteredOn(request -> request.key().equals("m/a"))
-                .hasSize(2);
+                .hasSize(1);
 
         assertThat(Ran.pull(node.socket(), Map.of(), FOLDER).out()).contains(FOLDER + "a b+c is sha256:");
 

@@ -67,16 +67,28 @@ final class ManyFiles {
             started.add(new FarServer(
                     certificate,
                     request -> request.host().equals(FarBucket.HOST) ? bucket.answer(request) : hub.answer(request)));
-            startRing(share, started);
             double rsync = seconds(() ->
                     run.seconds("rsync", "-a", share + "/", run.file("rsync").toString()));
-            if (parts.contains("share")) {
-                pull("share", "file://" + share, share, rsync);
+            for (String part : parts) {
+                // Each source has a new ring, so that a command for all blobs covers as many as its baseline.
+                try (Started ring = new Started()) {
+                    startRing(part, share, ring);
+                    measure(part, share, bucket, rsync);
+                } finally {
+                    nodes.clear();
+                }
             }
-            if (parts.contains("bucket")) {
+        }
+        return result.put("files", count).toString();
+    }
+
+    private void measure(String part, Path share, FarBucket bucket, double rsync)
+            throws IOException, InterruptedException {
+        switch (part) {
+            case "share" -> pull("share", "file://" + share, share, rsync);
+            case "bucket" ->
                 pull("bucket", FarBucket.NAME, run.file("curl-bucket"), curl("bucket", bucket.files(), FarBucket::url));
-            }
-            if (parts.contains("model")) {
+            default -> {
                 NavigableMap<String, Content> files = files(3);
                 String model = hub.publish(files, 0, 0);
                 double curl = curl("model", files, file -> FarHub.URL + "/" + model + "/resolve/main/" + file);
@@ -84,7 +96,6 @@ final class ManyFiles {
                 stored(model, rsync);
             }
         }
-        return result.put("files", count).toString();
     }
 
     /** Most have a few KiB. */
@@ -106,11 +117,11 @@ final class ManyFiles {
         }
     }
 
-    private void startRing(Path share, Started started) throws IOException, InterruptedException {
-        Path secret = run.file("secret");
+    private void startRing(String source, Path share, Started started) throws IOException, InterruptedException {
+        Path secret = run.file("secret-" + source);
         RingSecret.create().write(secret);
         for (String name : List.of("first", "second")) {
-            NodeConfig config = NodeConfig.first(run.file(name), name, List.of())
+            NodeConfig config = NodeConfig.first(run.file(name + "-" + source), name, List.of())
                     .joining(nodes.stream().map(BenchNode::control).toArray(String[]::new))
                     .peer("address = '127.0.0.1'", "secret_file = '" + secret + "'")
                     .quota("8 GiB")
@@ -163,8 +174,8 @@ final class ManyFiles {
         run.seconds("diff", "-rq", run.file("curl-model").toString(), point);
         time("unmount", rsync, () -> command(node, "unmount", point));
         try (TestKubelet kubelet = new TestKubelet(run.file("k"))) {
-            Process driver =
-                    VolumeBench.startDriver(run, node, run.file(node.name()).resolve("state"));
+            Process driver = VolumeBench.startDriver(
+                    run, node, run.file(node.name() + "-model").resolve("state"));
             try {
                 time(
                         "volume",

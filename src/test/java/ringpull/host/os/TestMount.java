@@ -100,6 +100,18 @@ public final class TestMount implements AutoCloseable {
         return mount(mountPoint, "-o", "loop", image.toString());
     }
 
+    /** Like {@link #losePower} and {@link #again}, for an ext4 without a journal. It keeps what has reached the device, and needs a repair. */
+    public TestMount againAfterCheck(Path image) throws IOException, InterruptedException {
+        Path copy = image.resolveSibling("copy-of-" + image.getFileName());
+        assertThat(run("cp", "--sparse=always", image.toString(), copy.toString()))
+                .isZero();
+        Mounts.detach(mountPoint);
+        assertThat(run("sh", "-c", "e2fsck -fy \"$0\" > /dev/null 2>&1", copy.toString()))
+                .isLessThan(4);
+        Files.move(copy, image, StandardCopyOption.REPLACE_EXISTING);
+        return mount(mountPoint, "-o", "loop", image.toString());
+    }
+
     private static TestMount mount(Path mountPoint, String... arguments) throws IOException, InterruptedException {
         if (!System.getProperty("user.name").equals("root")) {
             abort("it mounts a file system, which only root may");

@@ -15,7 +15,6 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
@@ -116,7 +115,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
 
     private State pull(Entry file, Stored content) throws IOException, InterruptedException {
         try (ArtifactCopy copy = new ArtifactCopy(to, temp, this)) {
-            return copy.run(file, content).state();
+            return copy.run(List.of(file), EntrySource.of(content)).getFirst().state();
         }
     }
 
@@ -200,12 +199,13 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
             }
         };
         try (ArtifactCopy first = new ArtifactCopy(to, temp, this)) {
-            assertThat(files).noneMatch(first::hasContent);
-            first.run(files.stream().map(file -> Map.entry(file, content)).toList());
+            assertThat(first.plan(files, EntrySource.of(content)).steps())
+                    .noneMatch(step -> step.kind().hasContent());
+            first.run(files, EntrySource.of(content));
         }
 
         try (ArtifactCopy next = new ArtifactCopy(to, temp, this)) {
-            assertThat(files).allMatch(next::hasContent);
+            assertThat(next.plan(files, EntrySource.of(content)).isComplete()).isTrue();
         }
     }
 
@@ -230,7 +230,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
         Files.createSymbolicLink(last.resolve("lib"), temp);
 
         try (ArtifactCopy copy = new ArtifactCopy(to, temp, this).reusing(List.of(last))) {
-            copy.run(ArtifactLayers.file("lib/blob", PART), new Stored());
+            copy.run(List.of(ArtifactLayers.file("lib/blob", PART)), EntrySource.of(new Stored()));
         }
 
         assertThat(Files.isSameFile(to.resolve("lib/blob"), stored)).isFalse();
@@ -238,11 +238,11 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
 
     @Test
     void filesThatFitOnlyOnceOnTheStoresDiskAreNotWrittenInParallel() throws Exception {
-        Entry shard = ArtifactLayers.file(
-                "shard", ContentPart.file(BLOB.digest(), temp.toFile().getUsableSpace() / 9));
+        long shard = temp.toFile().getUsableSpace() / 9;
         try (ArtifactCopy beside = new ArtifactCopy(to, temp, this);
                 ArtifactCopy elsewhere = new ArtifactCopy(to, Path.of("/proc"), this)) {
-            assertThat(beside.fitsInParallel(List.of(WEIGHTS, WEIGHTS))).isTrue();
+            assertThat(beside.fitsInParallel(List.of(PART.sizeBytes(), PART.sizeBytes())))
+                    .isTrue();
             assertThat(beside.fitsInParallel(Collections.nCopies(8, shard))).isFalse();
             assertThat(elsewhere.fitsInParallel(Collections.nCopies(8, shard))).isTrue();
         }
@@ -262,8 +262,7 @@ class ArtifactCopyTest implements ArtifactCopy.Progress {
             }
         };
         try (ArtifactCopy copy = new ArtifactCopy(to, temp, this)) {
-            assertThat(copy.run(List.of(
-                            Map.entry(WEIGHTS, waiting), Map.entry(ArtifactLayers.file("second", PART), waiting))))
+            assertThat(copy.run(List.of(WEIGHTS, ArtifactLayers.file("second", PART)), EntrySource.of(waiting)))
                     .noneMatch(file -> file.state().isFailure());
         }
         assertThat(begun).hasValue(2);

@@ -17,8 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
-import jdk.jfr.Recording;
-import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -292,31 +290,6 @@ class LayerWriterTest {
     }
 
     @Test
-    void eachFileOfAnArchiveIsSyncedAndItsReaderWaitsForNone() throws Exception {
-        for (int i = 0; i < 50; i++) {
-            Files.write(temp.resolve("made/" + i), BYTES);
-        }
-        Process tar = new ProcessBuilder("tar", "-C", temp.resolve("made").toString(), "-c", ".").start();
-        byte[] archive = tar.getInputStream().readAllBytes();
-        assertThat(tar.waitFor()).isZero();
-
-        try (Recording syncs = new Recording()) {
-            syncs.enable("jdk.FileForce").withoutThreshold();
-            syncs.start();
-            PlacedLayer placed = write(archive, "application/vnd.docker.ai.dir.tar", Map.of());
-            syncs.stop();
-            syncs.dump(temp.resolve("syncs.jfr"));
-            assertThat(placed.state()).as(placed.note()).isEqualTo(State.UNPACKED);
-        }
-
-        assertThat(written()).hasSize(50);
-        assertThat(RecordingFile.readAllEvents(temp.resolve("syncs.jfr")))
-                .hasSizeGreaterThanOrEqualTo(50)
-                .noneMatch(sync -> sync.getThread().getJavaThreadId()
-                        == Thread.currentThread().threadId());
-    }
-
-    @Test
     void anEmptyFolderOfAddIsCreated() throws Exception {
         write(new byte[0], "application/octet-stream", Map.of(TITLE, "a/empty", "io.deis.oras.content.unpack", "true"));
 
@@ -334,14 +307,7 @@ class LayerWriterTest {
         try (TargetFolder folder = TargetFolder.open(target)) {
             for (ArtifactLayer file : files) {
                 var _ = new LayerWriter(folder)
-                        .write(
-                                file,
-                                _ -> new InMemory(
-                                        Optional.empty(),
-                                        bytes,
-                                        file.packOffset().orElseThrow(),
-                                        1),
-                                _ -> {});
+                        .write(file, _ -> new InMemory(bytes, file.packOffset().orElseThrow(), 1), _ -> {});
             }
         }
 

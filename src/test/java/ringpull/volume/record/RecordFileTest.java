@@ -24,10 +24,12 @@ class RecordFileTest {
         RecordFile one = open();
         RecordFile other = open();
         one.put(1, "first");
+        one.flush();
         other.load();
         Files.write(temp.resolve("record"), new byte[] {'\n', 0, -1}, StandardOpenOption.APPEND);
         one.put(-2, "second");
         one.remove(1);
+        one.flush();
 
         assertThat(other.get(1)).contains("first");
         other.load();
@@ -41,10 +43,12 @@ class RecordFileTest {
         for (int inode = 1; inode <= 0x500; inode++) {
             writer.put(inode, "x");
         }
+        writer.flush();
 
         RecordFile reader = open();
         assertThat(temp.resolve("record")).hasContent("\n4fe x\n4ff x\n500 x");
         writer.put(1, "later");
+        writer.flush();
         reader.load();
         assertThat(reader.get(1)).contains("later");
         assertThat(reader.get(0x4fe)).isEmpty();

@@ -334,6 +334,7 @@ public final class ControlClient implements AutoCloseable {
 
     /** Starts a download. Its blobs stay pinned until this client is closed. The listener is called as the result is read. */
     public PullStream fetch(FetchRequest request, Consumer<ImagePullEvent> listener) {
+        mayHavePins = true;
         return new PullStream(() -> ControlGrpc.newBlockingStub(channel).fetch(request), listener, this::explain);
     }
 

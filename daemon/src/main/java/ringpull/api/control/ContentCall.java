@@ -26,6 +26,7 @@ import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.resolve.Permit;
 import ringpull.catalog.resolve.Resolved;
 import ringpull.catalog.url.FileDoesNotFit;
+import ringpull.catalog.url.UrlFiles;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.Chunk;
@@ -87,15 +88,7 @@ final class ContentCall {
 
     /** Grants the content of a name to the connection. */
     Contents resolve(ResolveRequest request) throws PullFailed, StoreFull, InterruptedException {
-        if (user.isPresent()) {
-            user.get().checkGranted();
-        }
-        if (!request.getCopy()) {
-            pins.exempt(); // a copy can bypass the store, and may need the same disk
-        }
-        if (request.getWillRead()) {
-            pins.willRead();
-        }
+        admit(request);
         // With a URL, the name only identifies the file.
         boolean isShared = Reference.parse(request.getName()) instanceof Reference.Shared;
         if (isShared && !request.getDigest().isEmpty()) {
@@ -147,6 +140,58 @@ final class ContentCall {
                 resolved.close();
             }
         }
+    }
+
+    private void admit(ResolveRequest request) throws PullFailed {
+        if (user.isPresent()) {
+            user.get().checkGranted();
+        }
+        if (!request.getCopy()) {
+            pins.exempt(); // a copy can bypass the store, and may need the same disk
+        }
+        if (request.getWillRead()) {
+            pins.willRead();
+        }
+    }
+
+    /** Resolves one of an {@link ObjectBatch}, whose links are not renewed. The caller closes the result. Thread-safe. */
+    WebFile resolveObject(ResolveRequest request) throws PullFailed, InterruptedException {
+        admit(request);
+        Resolved resolved =
+                sources.catalog().resolve(new Reference.Url(request.getName()), caller(request, Optional::empty));
+        if (!(resolved instanceof Resolved.Web(WebFile file))) {
+            throw new IllegalStateException("a URL has resolved to " + resolved.kind());
+        }
+        if (request.getLacksChecksumFile()) {
+            file.skipChecksumFile();
+        }
+        return file;
+    }
+
+    /** Downloads blobs that members have. They become readable only with {@link #pullObject}. */
+    List<PartProgress> pullFromMembers(Map<ContentPart, Source> blobs) throws StoreFull, InterruptedException {
+        pin(blobs.keySet());
+        List<PartProgress> ended = sources.pulls().pull(blobs, _ -> {});
+        var _ = failures(ended);
+        return ended;
+    }
+
+    /**
+     * Pulls one of an {@link ObjectBatch}. Thread-safe.
+     *
+     * @param arrived the end of its download, if that was part of this call
+     */
+    PartProgress pullObject(WebFile file, String name, Optional<Digest> digest, Optional<PartProgress> arrived)
+            throws FileDoesNotFit, OriginException, IOException, InterruptedException {
+        PartProgress pulled = pullAndName(file, name, digest, new FileProgress(UrlFiles.Progress.NONE))
+                .parts()
+                .getFirst();
+        List<PartProgress> end = List.of(hasArrived(pulled) ? arrived.orElse(pulled) : pulled);
+        if (failures(end) == 0) {
+            allowRead(new Resolved.Web(file), pulled.part());
+            countDelivered(end);
+        }
+        return end.getFirst();
     }
 
     /** The events tell the caller if one has failed. */
@@ -454,7 +499,7 @@ final class ContentCall {
                 : Optional.of(Catalog.parsed(() -> Digest.parse(request.getDigest())));
         var _ = Catalog.parsed(() -> UrlNames.latest(request.getName()));
         try {
-            ContentPulls.Pulled pulled = pullAndName(file, request.getName(), digest);
+            ContentPulls.Pulled pulled = pullAndName(file, request.getName(), digest, new FileProgress(call));
             ContentPart part = pulled.parts().getFirst().part();
             if (pulled.parts().getFirst().state() != PartProgress.State.FAILED) {
                 allowRead(new Resolved.Web(file), part);
@@ -481,16 +526,17 @@ final class ContentCall {
         return new PullFailed(e.reason(), String.valueOf(e.getMessage()));
     }
 
-    private ContentPulls.Pulled pullAndName(RemoteFile file, String name, Optional<Digest> digest)
+    private ContentPulls.Pulled pullAndName(
+            RemoteFile file, String name, Optional<Digest> digest, FileProgress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         ContentPulls.Pulled pulled;
         try {
             pulled = user.isPresent()
-                    ? sources.urls().pullUnlisted(file, name, digest, pins, call)
-                    : sources.urls().pull(file, name, digest, pins, call);
+                    ? sources.urls().pullUnlisted(file, name, digest, pins, progress)
+                    : sources.urls().pull(file, name, digest, pins, progress);
         } catch (OriginException | IOException | InterruptedException e) {
             // The store may keep the file although its checksum was wrong, or its caller has left.
-            call.lastPart().ifPresent(part -> sources.names().hidden(name, part.digest(), part.sizeBytes()));
+            progress.lastPart().ifPresent(part -> sources.names().hidden(name, part.digest(), part.sizeBytes()));
             throw e;
         }
         ContentPart part = pulled.parts().getFirst().part();

@@ -98,6 +98,9 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     private final Semaphore smallCalls =
             new Semaphore(2 * (PULLS_MAX + PULLS_WAITING_MAX) * Pools.SMALL_FILES_AT_ONCE / PULLS_MAX);
 
+    /** A command has two batches of small objects at a time. Their objects take turns with other small files. */
+    private final Semaphore batches = new Semaphore(2 * (PULLS_MAX + PULLS_WAITING_MAX));
+
     private final Semaphore rangeReads = new Semaphore(RANGE_READS_MAX);
 
     private final UrlRenewals renewals = new UrlRenewals();
@@ -308,6 +311,15 @@ final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void fetch(FetchRequest request, StreamObserver<ImagePullEvent> observer) {
+        if (request.getObjectsCount() > 0) {
+            inTurn(
+                    observer,
+                    new Queue(batches, List.of(), ""),
+                    false,
+                    (content, events) ->
+                            new ObjectBatch(sources, content, events, smallTurns).run(request.getObjectsList()));
+            return;
+        }
         boolean isSmall = ConnectionPins.granted()
                 .find(request.getId())
                 .filter(name -> isSmall(name.request()))

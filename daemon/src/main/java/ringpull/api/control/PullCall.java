@@ -28,7 +28,6 @@ final class PullCall implements UrlFiles.Progress {
 
     private boolean completed;
     private int unreadEvents;
-    private volatile Optional<ContentPart> lastPart = Optional.empty();
 
     /** Must be created before the service method returns. */
     PullCall(ServerCallStreamObserver<ImagePullEvent> call, boolean mayBypassStore) {
@@ -39,11 +38,6 @@ final class PullCall implements UrlFiles.Progress {
 
     boolean mayBypassStore() {
         return mayBypassStore;
-    }
-
-    /** The blob whose progress was reported last. */
-    Optional<ContentPart> lastPart() {
-        return lastPart;
     }
 
     /** Sends what a name consists of, and ends the call. */
@@ -162,30 +156,40 @@ final class PullCall implements UrlFiles.Progress {
         PartProgress progress = step.state() == PartProgress.State.HERE
                 ? Objects.requireNonNullElse(unreported.remove(part.digest()), step)
                 : step;
-        lastPart = Optional.of(part);
         if (mayBypassStore && progress.isStoreFull()) {
             return; // the file follows as data
         }
         // A slow caller misses progress events but no final ones, which bounds the queue.
         if (progress.state() != PartProgress.State.RUNNING || call.isReady()) {
             awaitReader();
-            send(ImagePullEvent.Blob.newBuilder()
-                    .setDigest(text(part.digest()))
-                    .setSizeBytes(part.sizeBytes())
-                    .setReceivedBytes(progress.receivedBytes())
-                    .setRole(part.role().toString())
-                    .setPlatform(part.platform())
-                    .setState(state(progress.state()))
-                    .setSource(progress.source())
-                    .setPeerBytes(progress.peerBytes())
-                    .setOriginBytes(progress.originBytes())
-                    .setReusedBytes(progress.reusedBytes())
-                    .setReason(
-                            progress.state() == PartProgress.State.FAILED
-                                    ? progress.reason().toString()
-                                    : "")
-                    .setNote(progress.note()));
+            send(blob(part, progress));
         }
+    }
+
+    private static ImagePullEvent.Blob.Builder blob(ContentPart part, PartProgress progress) {
+        return ImagePullEvent.Blob.newBuilder()
+                .setDigest(text(part.digest()))
+                .setSizeBytes(part.sizeBytes())
+                .setReceivedBytes(progress.receivedBytes())
+                .setRole(part.role().toString())
+                .setPlatform(part.platform())
+                .setState(state(progress.state()))
+                .setSource(progress.source())
+                .setPeerBytes(progress.peerBytes())
+                .setOriginBytes(progress.originBytes())
+                .setReusedBytes(progress.reusedBytes())
+                .setReason(
+                        progress.state() == PartProgress.State.FAILED
+                                ? progress.reason().toString()
+                                : "")
+                .setNote(progress.note());
+    }
+
+    /** Reports that an object of a batch is in the store. */
+    void stored(ImagePullEvent.StoredObject.Builder object, PartProgress end) {
+        Digest digest = end.part().digest();
+        object.setBlob(blob(end.part(), end)).setPrivateFile(digest.isPrivate() ? digest.fileName() : "");
+        send(ImagePullEvent.newBuilder().setObject(object).build());
     }
 
     private synchronized void awaitReader() {

@@ -59,7 +59,10 @@ final class UserCalls extends HandlerRegistry {
         Contents.UrlVersion size_bytes validator
         Contents.ManifestsEntry key value
         Contents.File path digest size_bytes reason note
-        FetchRequest id blob may_bypass_store more_digests
+        FetchRequest id blob may_bypass_store more_digests objects
+        ResolveRequest listed_version
+        ImagePullEvent object
+        ImagePullEvent.StoredObject index blob private_file version
         FetchRequest.Blob repository digest
         ReadRequest digest
         LendRequest digest wants_ladder

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import ringpull.catalog.image.PullFailed;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.Source;
 import ringpull.core.manifest.ContentPart;
 import ringpull.store.NamedContent;
 
@@ -47,12 +48,21 @@ public final class Permit {
     public static Permit forOne(Resolved resolved, Digest stored, boolean isTrusted) {
         boolean isPermitted = switch (resolved) {
             case Resolved.Artifact image ->
-                image.tenant().map(pull -> pull.wasGranted(stored)).orElse(isTrusted);
+                image.tenant().map(pull -> pull.wasGranted(stored)).orElse(isTrusted || isAddedList(image, stored));
             // A caller can state any digest for a URL, but a private name comes from the server's answer.
             case Resolved.Web _ -> isTrusted || stored.isPrivate();
             case Resolved.Blob _, Resolved.FileList _ -> isTrusted;
         };
         return isPermitted ? new Permit(Set.of(stored)) : NONE;
+    }
+
+    /** An ordinary user who knows the digest of added files may pull them, and the mirror does not serve their list. */
+    private static boolean isAddedList(Resolved.Artifact artifact, Digest stored) {
+        return artifact.image().name().source().equals(Source.RING_ONLY)
+                && !stored.isPrivate()
+                && artifact.image().parts().stream()
+                        .anyMatch(part -> part.digest().equals(stored)
+                                && (part.role() == ContentPart.Role.INDEX || part.role() == ContentPart.Role.MANIFEST));
     }
 
     /** Permits the content of a rollout's task. The member that sent it has made the check, and the ring is one trust domain. */

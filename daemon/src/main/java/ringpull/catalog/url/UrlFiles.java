@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import ringpull.catalog.image.ContentPulls;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.image.PullFailed;
+import ringpull.cluster.records.BuildTurn;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.ring.Holders;
 import ringpull.core.blob.Digest;
@@ -131,7 +132,45 @@ public final class UrlFiles {
         return file.isConfirmed() ? digests.known(file.versionName()) : Optional.empty();
     }
 
-    private ContentPulls.Pulled recorded(RemoteFile file, ContentPulls.Pulled pulled)
+    /** The blob that members have for the version that the server shows, unless the server states another. */
+    public Optional<Digest> held(RemoteFile file) throws OriginException, InterruptedException {
+        Optional<Digest> stated = file.digest();
+        return known(file).filter(blob -> stated.isEmpty() || stated.get().equals(blob.content()));
+    }
+
+    /**
+     * Waits until a member has the listed version of a small file, or it is this node's turn to read it. In that case the file is read
+     * into memory. The listing proves nothing: it only decides which request is sent.
+     *
+     * @return the turn, which the caller closes after it has pulled the file
+     */
+    public Optional<BuildTurn> readFirst(WebFile file, RemoteFile.Version listed)
+            throws OriginException, InterruptedException {
+        ImageName name = file.nameOf(listed);
+        Optional<BuildTurn> turn =
+                records.buildOnce(name, records.areFound() && listed.sizeBytes() > 0, new BuildTurn.Waiter() {
+                    @Override
+                    public boolean isDone() {
+                        return records.isFound(name);
+                    }
+
+                    @Override
+                    public void waitsFor(Optional<String> builder) {}
+                });
+        try {
+            if (turn.isPresent()) {
+                file.readWhole((int) listed.sizeBytes());
+            }
+        } finally {
+            if (!file.isInMemory()) {
+                turn.ifPresent(BuildTurn::close);
+            }
+        }
+        return turn.filter(_ -> file.isInMemory());
+    }
+
+    /** Records the digest of the version that the server has shown. The pull must have got it from that server, or from such a record. */
+    public ContentPulls.Pulled recorded(RemoteFile file, ContentPulls.Pulled pulled)
             throws OriginException, InterruptedException {
         return file.isConfirmed() ? digests.recorded(file.versionName(), pulled) : pulled;
     }
@@ -259,8 +298,8 @@ public final class UrlFiles {
     public ContentPulls.Pulled learn(RemoteFile web, PinOwner owner, Progress progress)
             throws FileDoesNotFit, OriginException, IOException, InterruptedException {
         FirstRead.Wanted file = FirstRead.Wanted.of(web, owner);
-        if (!web.isConfirmed()) {
-            return ContentPulls.pulledFile(firstRead.alone(file, progress));
+        if (!web.isConfirmed() || web.isInMemory()) {
+            return recorded(web, ContentPulls.pulledFile(firstRead.alone(file, progress)));
         }
         return turns.pull(
                 file,

@@ -1,6 +1,6 @@
 package ringpull.cli.pull;
 
-import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -14,6 +14,7 @@ import ringpull.cli.common.ControlCommand;
 import ringpull.cli.common.Json;
 import ringpull.cli.common.Text;
 import ringpull.cli.pull.PullCommand.Placed;
+import ringpull.core.blob.Reference;
 import ringpull.volume.folder.PlacedLayer;
 import ringpull.volume.pull.AtomicWriter;
 import ringpull.volume.pull.FolderWriter;
@@ -29,11 +30,8 @@ final class FolderDestination implements Destination {
     private final PlacedView results;
     private final ListingCheck listings;
 
-    /** In the order of their turns. Existing files are compared first, so that nothing is added to the files of another version. */
-    private List<PullTarget> existing = List.of();
-
-    private List<PullTarget> direct = List.of();
-    private List<PullTarget> missing = List.of();
+    /** The files of shares that this command reads itself. */
+    private Set<PullTarget> direct = Set.of();
 
     /** Whether one line at the end counts the files of a listed folder. */
     private boolean hasTotal;
@@ -50,25 +48,34 @@ final class FolderDestination implements Destination {
     @Override
     public void plan(ControlClient daemon, List<PullTarget> all) throws CommandFailed {
         ShareLister.check(daemon, without(all, ShareLister.withoutCtime(all)));
-        direct = directFiles(all);
+        direct = Set.copyOf(directFiles(all));
         List<PullTarget> pulled = without(all, direct);
         hasTotal = !command.json()
                 && all.size() > 1
                 && !pulled.isEmpty()
                 && pulled.stream().allMatch(file -> file.listedBytes().isPresent());
-        existing = pulled.stream().filter(to::has).toList();
-        missing = without(pulled, existing);
+        if (all.size() == 1 && !pulled.isEmpty() && all.getFirst().reference() instanceof Reference.Shared) {
+            ShareLister.checkEach(daemon, all); // a refusal must leave no folder
+        }
     }
 
     @Override
     public void fill(ControlClient daemon, PullLoop loop, List<PullTarget> all) throws CommandFailed {
         try {
-            loop.run(daemon, existing, true);
-            if (!direct.isEmpty()) {
-                copyDirectly(direct, Path.of(daemon.status().getStoreDirectory()));
-                direct = List.of();
+            // The existing file of a URL is compared first, so that nothing is added to the files of another version.
+            List<PullTarget> names =
+                    all.stream().filter(target -> target.listed().isEmpty()).toList();
+            loop.run(daemon, names.stream().filter(to::has).toList(), true);
+            List<PullTarget> listed = loop.begin(
+                    all.stream().filter(target -> target.listed().isPresent()).toList());
+            if (!listed.isEmpty()) {
+                write(
+                        listed,
+                        direct::contains,
+                        Optional.of(new ListedView.Downloads(
+                                daemon, loop, (report, file) -> withOutcome(results.placed(report, List.of(file))))));
             }
-            loop.run(daemon, missing, true);
+            loop.run(daemon, names, true);
             to.end();
         } finally {
             to.disconnect();
@@ -86,9 +93,7 @@ final class FolderDestination implements Destination {
     @Override
     public void receive(TargetPull pull) throws CommandFailed {
         to.begin(pull.target);
-        boolean isReused = pull.target.listed().isPresent()
-                && to.reuse(pull.daemon, pull.target, pull.request(), pull.ahead, pull.events);
-        Optional<PullStream> sent = isReused ? Optional.empty() : pull.download();
+        Optional<PullStream> sent = pull.download();
         if (pull.report.failed() > 0) {
             pull.finish(Optional::empty);
             return;
@@ -148,20 +153,29 @@ final class FolderDestination implements Destination {
         return Stream.concat(unshared.stream(), small.stream()).toList();
     }
 
-    private static List<PullTarget> without(List<PullTarget> all, List<PullTarget> some) {
+    private static List<PullTarget> without(List<PullTarget> all, Collection<PullTarget> some) {
         return all.stream().filter(Predicate.not(Set.copyOf(some)::contains)).toList();
     }
 
-    void copyDirectly(List<PullTarget> shared, Path store) throws CommandFailed {
-        PullView view = new PullView(command.out(), terminal, System::nanoTime);
-        Placed placed;
-        try {
-            view.expectWritten(shared.size());
-            results.showIn(command.json() ? _ -> {} : view::showWritten, _ -> {});
-            placed = results.placed("", true, to.copyDirectly(shared, store));
-        } finally {
-            view.end();
+    /** Copies files of shares while the daemon is not running. */
+    void copyDirectly(List<PullTarget> shared) throws CommandFailed {
+        write(shared, _ -> true, Optional.empty());
+        to.end();
+    }
+
+    private void write(
+            List<PullTarget> listed, Predicate<PullTarget> isDirect, Optional<ListedView.Downloads> downloads)
+            throws CommandFailed {
+        List<PlacedLayer> copied;
+        try (ListedView view = new ListedView(command, terminal, listed.size(), downloads)) {
+            results.showIn(view::writes, _ -> {});
+            to.write(downloads.map(ListedView.Downloads::daemon), listed, isDirect, view);
+            copied = view.copied();
         }
+        if (copied.isEmpty()) {
+            return;
+        }
+        Placed placed = results.placed("", true, copied);
         if (command.json()) {
             Json.print(command.out(), Json.object().set(placed.key(), placed.json()));
         } else if (!hasTotal) {

@@ -22,10 +22,15 @@ final class PlacedView implements ArtifactCopy.Progress {
 
     private final Path folder;
     private final PrintWriter err;
+
+    /** The JSON of a large tree takes more memory than its list. */
+    private final boolean wantsJson;
+
     private Consumer<ImagePullEvent.Blob> view = _ -> {};
     private IntConsumer total = _ -> {};
 
-    PlacedView(Path folder, PrintWriter err) {
+    PlacedView(Path folder, PrintWriter err, boolean wantsJson) {
+        this.wantsJson = wantsJson;
         this.folder = folder;
         this.err = err;
     }
@@ -64,15 +69,19 @@ final class PlacedView implements ArtifactCopy.Progress {
 
     @Override
     public void ended(PlacedLayer layer) {
+        view.accept(event(layer));
+    }
+
+    static ImagePullEvent.Blob event(PlacedLayer layer) {
         ImagePullEvent.State state = switch (layer.state()) {
             case SHARED, COPIED, UNPACKED -> ImagePullEvent.State.DONE;
             case SAME -> ImagePullEvent.State.HERE;
             case SKIPPED -> ImagePullEvent.State.SKIPPED;
             case DIFFERS, FAILED -> ImagePullEvent.State.FAILED;
         };
-        view.accept(event(layer.digest(), layer.sizeBytes(), state)
+        return event(layer.digest(), layer.sizeBytes(), state)
                 .setNote(describe(layer))
-                .build());
+                .build();
     }
 
     private static ImagePullEvent.Blob.Builder event(String digest, long sizeBytes, ImagePullEvent.State state) {
@@ -101,7 +110,7 @@ final class PlacedView implements ArtifactCopy.Progress {
     PullCommand.Placed placed(String image, boolean isModel, List<PlacedLayer> layers) {
         ObjectNode json = Json.object().put("directory", folder.toString());
         ArrayNode files = json.putArray("files");
-        for (PlacedLayer layer : layers) {
+        for (PlacedLayer layer : wantsJson ? layers : List.<PlacedLayer>of()) {
             files.addObject()
                     .put("path", layer.path())
                     .put("digest", layer.digest())

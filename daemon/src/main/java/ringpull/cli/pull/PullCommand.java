@@ -1,7 +1,6 @@
 package ringpull.cli.pull;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -168,7 +167,7 @@ public final class PullCommand extends ControlCommand {
             Listing all = merge(list(lister, Optional.empty()));
             to.check();
             try (FolderDestination folder = to.open(this, terminal, all, sources.filter())) {
-                folder.copyDirectly(all.targets(), Path.of("/dev/null"));
+                folder.copyDirectly(all.targets());
             }
             all.check().run();
         }

@@ -1,5 +1,6 @@
 package ringpull.cli.pull;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -8,13 +9,17 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
+import ringpull.api.client.ExitCode;
 import ringpull.api.client.PullStream;
 import ringpull.cli.common.ControlCommand;
+import ringpull.cli.common.Json;
 import ringpull.cli.common.Text;
+import ringpull.cli.pull.PullCommand.Placed;
 import ringpull.v1.Contents;
 import ringpull.v1.ResolveRequest;
 import ringpull.volume.pull.FilesAhead;
 import ringpull.volume.pull.FirstVersions;
+import ringpull.volume.pull.PullReport;
 import ringpull.volume.pull.PullTarget;
 
 /** Gives targets their turns at a destination. After a restart of the daemon, it continues with those that have not ended. */
@@ -32,6 +37,7 @@ final class PullLoop {
     private final long beganNanos = System.nanoTime();
     private PullSummary.Bytes listedBytes = PullSummary.Bytes.NONE;
     private int listedFiles;
+    private boolean areMany;
     private Optional<FileCount> many = Optional.empty();
 
     interface Options {
@@ -53,11 +59,8 @@ final class PullLoop {
 
     /** Pulls the targets in order. Unless {@code mayExceedSpace}, listed files that do not fit together are refused first. */
     void run(ControlClient daemon, List<PullTarget> all, boolean mayExceedSpace) throws CommandFailed {
-        List<PullTarget> targets =
-                all.stream().filter(Predicate.not(ended::containsKey)).toList();
-        many = targets.size() > PullView.LINES_MAX
-                ? Optional.of(new FileCount(targets.size(), "files", System::nanoTime))
-                : Optional.empty();
+        List<PullTarget> targets = begin(all);
+        many = areMany ? Optional.of(new FileCount(targets.size(), "files", System::nanoTime)) : Optional.empty();
         Optional<PullTarget> listed =
                 targets.stream().filter(target -> target.listed().isPresent()).findFirst();
         ResolveRequest early = ResolveRequest.newBuilder()
@@ -66,19 +69,80 @@ final class PullLoop {
         try (FilesAhead ahead = FilesAhead.of(daemon, targets, mayExceedSpace, early)) {
             for (PullTarget target : targets) {
                 ahead.advance();
-                try (TargetPull pull = new TargetPull(this, daemon, target, ahead)) {
-                    destination.receive(pull);
-                    ended.put(target, true);
-                } catch (CommandFailed e) {
-                    failures.report(daemon, target, e);
-                    ended.put(target, false);
-                }
+                end(daemon, target, () -> {
+                    try (TargetPull pull = new TargetPull(this, daemon, target, ahead)) {
+                        destination.receive(pull);
+                    }
+                });
             }
         }
     }
 
+    /** Returns the targets that have not ended. */
+    List<PullTarget> begin(List<PullTarget> all) {
+        List<PullTarget> targets =
+                all.stream().filter(Predicate.not(ended::containsKey)).toList();
+        areMany = targets.size() > PullView.LINES_MAX;
+        many = Optional.empty();
+        return targets;
+    }
+
+    interface Step {
+        void run() throws CommandFailed;
+    }
+
+    /** Runs the last step of a target, and notes its outcome. Throws if the loop must end. */
+    void end(ControlClient daemon, PullTarget target, Step step) throws CommandFailed {
+        try {
+            step.run();
+            ended.put(target, true);
+        } catch (CommandFailed e) {
+            failures.report(daemon, target, e);
+            ended.put(target, false);
+        }
+    }
+
+    /** Prints the summary of a download, and then the destination's result. Throws if either has failed. */
+    void finish(ControlClient daemon, PullTarget target, PullReport report, long beganNanos, TargetPull.Placing placing)
+            throws CommandFailed {
+        if (report.failed() > 0) {
+            daemon.checkRunning(); // before a result is printed
+        }
+        PullSummary summary = new PullSummary(target, report, (System.nanoTime() - beganNanos) / 1e9);
+        if (!command.json()) {
+            if (!isOneOfMany(target)) {
+                command.out().println(wrapped(summary.version()));
+            }
+            if (target.listedBytes().isEmpty()) {
+                command.out().println(wrapped(summary.sums()));
+            } else if (report.failed() == 0) {
+                count(summary.bytes());
+            }
+        }
+        Optional<Placed> placed = placing.run();
+        if (command.json()) {
+            ObjectNode json = summary.json();
+            placed.ifPresent(result -> json.set(result.key(), result.json()));
+            Json.print(command.out(), json);
+        } else if (placed.isPresent() && !placed.get().line().isEmpty()) {
+            command.out().println(wrapped(placed.get().line()));
+        }
+        if (!report.note().isEmpty()) {
+            command.err().println(wrapped("ringpull: " + report.note()));
+        }
+        String failure = placed.map(Placed::failure).orElse("");
+        if (!failure.isEmpty()) {
+            throw new CommandFailed(ExitCode.FAILED, report.reason(), failure);
+        }
+        report.checkArrived();
+    }
+
+    private Object wrapped(String text) {
+        return terminal ? Text.wrapped(text) : text;
+    }
+
     /** Adds a file of a bucket or a share to the total. */
-    void count(PullSummary.Bytes file) {
+    private void count(PullSummary.Bytes file) {
         listedFiles++;
         listedBytes = listedBytes.plus(file);
         many.flatMap(FileCount::add).ifPresent(command.out()::println);
@@ -86,7 +150,7 @@ final class PullLoop {
 
     /** Whether it is a file of a bucket or a share that has too many for a line each. */
     boolean isOneOfMany(PullTarget target) {
-        return many.isPresent() && target.listedBytes().isPresent();
+        return areMany && target.listedBytes().isPresent();
     }
 
     void printTotal() {

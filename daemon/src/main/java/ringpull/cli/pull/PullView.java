@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import ringpull.api.client.CommandFailed;
 import ringpull.cli.common.Text;
 import ringpull.v1.Contents;
 import ringpull.v1.ImagePullEvent;
@@ -219,6 +220,16 @@ public final class PullView {
             barsOnScreen = Math.min(BARS_MAX, running.size());
             out.flush();
         }
+    }
+
+    /** Erases the bars for a step that may print. They return with the next event. */
+    synchronized void withoutBars(PullLoop.Step step) throws CommandFailed {
+        if (terminal && barsOnScreen > 0) {
+            out.print("\u001b[" + barsOnScreen + "F\u001b[J");
+            out.flush();
+            barsOnScreen = 0;
+        }
+        step.run();
     }
 
     private String bar(ImagePullEvent.Blob blob) {

@@ -1,15 +1,12 @@
 package ringpull.cli.pull;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
-import ringpull.api.client.ExitCode;
 import ringpull.api.client.PullStream;
 import ringpull.cli.common.ControlCommand;
-import ringpull.cli.common.Json;
 import ringpull.cli.common.Text;
 import ringpull.cli.pull.PullCommand.Placed;
 import ringpull.core.blob.Reference;
@@ -24,7 +21,7 @@ import ringpull.volume.pull.PullTarget;
 final class TargetPull implements AutoCloseable {
     final ControlClient daemon;
     final PullTarget target;
-    final FilesAhead ahead;
+    private final FilesAhead ahead;
     final PullReport report = new PullReport();
     final Consumer<ImagePullEvent> events;
     private final PullLoop loop;
@@ -65,7 +62,11 @@ final class TargetPull implements AutoCloseable {
     /** The daemon and the JSON output give files the role of a layer. The files of a model are shown by their paths. */
     private ImagePullEvent forPeople(ImagePullEvent event) {
         boolean isFile = target.isSingleFile() || target.isPublished() || target.reference() instanceof Reference.Added;
-        return isFile && event.getBlob().getRole().equals("layer")
+        return isFile ? asFile(event) : event;
+    }
+
+    static ImagePullEvent asFile(ImagePullEvent event) {
+        return event.getBlob().getRole().equals("layer")
                 ? event.toBuilder()
                         .setBlob(event.getBlob().toBuilder().setRole("file"))
                         .build()
@@ -132,40 +133,7 @@ final class TargetPull implements AutoCloseable {
     /** Prints the summary of the download, and then the destination's result. Throws if either has failed. */
     void finish(Placing placing) throws CommandFailed {
         close();
-        if (report.failed() > 0) {
-            daemon.checkRunning(); // before a result is printed
-        }
-        PullSummary summary = new PullSummary(target, report, (System.nanoTime() - beganNanos) / 1e9);
-        if (!command.json()) {
-            if (!loop.isOneOfMany(target)) {
-                command.out().println(wrapped(summary.version()));
-            }
-            if (target.listedBytes().isEmpty()) {
-                command.out().println(wrapped(summary.sums()));
-            } else if (report.failed() == 0) {
-                loop.count(summary.bytes());
-            }
-        }
-        Optional<Placed> placed = placing.run();
-        if (command.json()) {
-            ObjectNode json = summary.json();
-            placed.ifPresent(result -> json.set(result.key(), result.json()));
-            Json.print(command.out(), json);
-        } else if (placed.isPresent() && !placed.get().line().isEmpty()) {
-            command.out().println(wrapped(placed.get().line()));
-        }
-        if (!report.note().isEmpty()) {
-            command.err().println(wrapped("ringpull: " + report.note()));
-        }
-        String failure = placed.map(Placed::failure).orElse("");
-        if (!failure.isEmpty()) {
-            throw new CommandFailed(ExitCode.FAILED, report.reason(), failure);
-        }
-        report.checkArrived();
-    }
-
-    private Object wrapped(String text) {
-        return loop.terminal ? Text.wrapped(text) : text;
+        loop.finish(daemon, target, report, beganNanos, placing);
     }
 
     @Override

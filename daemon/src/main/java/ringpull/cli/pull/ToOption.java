@@ -60,7 +60,7 @@ final class ToOption {
     FolderDestination open(ControlCommand command, boolean terminal, Listing all, PathFilter filter)
             throws CommandFailed {
         Path path = folder.orElseThrow();
-        PlacedView view = new PlacedView(path, command.err());
+        PlacedView view = new PlacedView(path, command.err(), command.json());
         FolderWriter writer = isAtomic
                 ? new AtomicWriter(path, all, view, keep.orElse(KEEP))
                 : new InPlaceWriter(path, all, view, filter);

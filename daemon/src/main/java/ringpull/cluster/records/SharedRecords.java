@@ -206,4 +206,10 @@ public final class SharedRecords {
                 || markers.isAnnounced(marker(key))
                 || !announcers(key).isEmpty();
     }
+
+    /** Like {@link #isAnnounced}, but may ask other members who announces it. */
+    public boolean isFound(ImageName key) {
+        return markers.isAnnounced(marker(key))
+                || !peers.findAnnouncers(marker(key)).isEmpty();
+    }
 }

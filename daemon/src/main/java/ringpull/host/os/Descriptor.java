@@ -216,6 +216,15 @@ public final class Descriptor implements AutoCloseable {
                 LongMath.saturatedMultiply(status[Libc.F_BAVAIL], blockBytes));
     }
 
+    /** Returns the number by which statfs(2) identifies the type of its file system. */
+    public int fileSystemType() throws IOException {
+        long[] status = new long[16];
+        if (LIBC.fstatfs(number, status) != 0) {
+            throw Errno.failure("cannot read the type of its file system");
+        }
+        return (int) status[0];
+    }
+
     /** Sets the mtime of a file that this user owns. */
     public void setModified(Instant time) throws IOException {
         if (LIBC.futimens(number, new long[] {0, UTIME_OMIT, time.getEpochSecond(), time.getNano()}) != 0) {
@@ -239,6 +248,25 @@ public final class Descriptor implements AutoCloseable {
     /** Starts to write the file to the disk, so that a later {@link #sync} waits less. That sync reports the errors. */
     public void startSync() {
         LIBC.sync_file_range(number, 0, 0, Libc.SYNC_FILE_RANGE_WRITE);
+    }
+
+    /** Waits until the disk has received the file's data. Neither its metadata nor the disk's cache are flushed. */
+    public void awaitWrites() throws IOException {
+        if (LIBC.sync_file_range(number, 0, 0, Libc.SYNC_FILE_RANGE_WRITE_AND_WAIT) != 0) {
+            throw Errno.failure("cannot write to the disk");
+        }
+    }
+
+    /** Writes all remaining bytes of a buffer at an offset. */
+    public void writeFully(ByteBuffer bytes, long offset) throws IOException {
+        for (long at = offset; bytes.hasRemaining(); ) {
+            long written = LIBC.pwrite(number, bytes, bytes.remaining(), at);
+            if (written < 0 && Errno.last() != Errno.EINTR) {
+                throw Errno.failure("cannot write");
+            }
+            bytes.position(bytes.position() + (int) Math.max(0, written));
+            at += Math.max(0, written);
+        }
     }
 
     /** Returns whether its file system has extended attributes for users. */

@@ -27,6 +27,7 @@ public interface Libc {
     int AT_FDCWD = -100;
     int SOL_SOCKET = 1;
     int SYNC_FILE_RANGE_WRITE = 2;
+    int SYNC_FILE_RANGE_WRITE_AND_WAIT = 7;
     int S_IFMT = 0170000;
     int S_IFIFO = 0010000;
     int S_IFCHR = 0020000;

@@ -41,6 +41,11 @@ public interface RemoteFile extends AutoCloseable {
     /** Whether that version identifies the file's bytes. Otherwise the ring neither makes nor uses a record of it. */
     boolean isConfirmed() throws OriginException, InterruptedException;
 
+    /** Whether its bytes have left the server already, so that it is too late to take turns with other members. */
+    default boolean isInMemory() {
+        return false;
+    }
+
     /** Whether only callers to whom the server shows this version may read the file. */
     boolean isPrivate();
 

@@ -19,6 +19,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.PrivateNames;
 import ringpull.core.blob.Source;
+import ringpull.origin.ForwardingStream;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginStream;
@@ -50,6 +51,29 @@ public final class WebFile implements RemoteFile {
     private @Nullable Probe probe;
     private @Nullable ImageName versionName;
     private boolean mayHaveChecksumFile = true;
+
+    /** Present from {@link #readWhole} until it is closed. */
+    private volatile @Nullable Body body;
+
+    /** @param response is closed, and only describes the server */
+    private record Body(OriginStream response, ByteBuffer bytes) {
+        OriginStream open(long offset, long end) {
+            ByteBuffer rest = bytes.duplicate().limit(Math.clamp(end, 0, bytes.limit()));
+            rest.position(Math.clamp(offset, 0, rest.limit()));
+            return new ForwardingStream(response) {
+                @Override
+                public int read(ByteBuffer into) {
+                    int length = Math.min(rest.remaining(), into.remaining());
+                    into.put(rest.slice(rest.position(), length));
+                    rest.position(rest.position() + length);
+                    return length == 0 && !rest.hasRemaining() ? -1 : length;
+                }
+
+                @Override
+                public void close() {}
+            };
+        }
+    }
 
     /** Signs the URL again. */
     public interface Renewal {
@@ -119,11 +143,42 @@ public final class WebFile implements RemoteFile {
     public ImageName versionName() throws OriginException, InterruptedException {
         if (versionName == null) {
             Probe first = probe();
-            ImageName name = requests.nameOf(
+            versionName = nameOf(
                     new Version(first.version.sizeBytes(), first.identity().orElse("")));
-            versionName = isPrivate ? PrivateNames.privateVersion(name) : name;
         }
         return versionName;
+    }
+
+    /** Like {@link #versionName}, without a request, for a version that the server has not confirmed. */
+    public ImageName nameOf(Version version) {
+        ImageName name = requests.nameOf(version);
+        return isPrivate ? PrivateNames.privateVersion(name) : name;
+    }
+
+    /**
+     * Reads a small file into memory, so that one response both describes and delivers it. Call it before any other request. It has no
+     * effect if the file has another size, or if the response breaks off.
+     */
+    public void readWhole(int sizeBytes) throws OriginException, InterruptedException {
+        List<HttpAnswer> answers = new ArrayList<>();
+        try (OriginStream stream =
+                requests.withRetries(() -> HttpContent.open(noting(answers), 0, OptionalLong.empty()))) {
+            if (stream.sizeBytes() == sizeBytes) {
+                ByteBuffer bytes =
+                        stream.fill(ByteBuffer.allocate(sizeBytes + 1)).flip();
+                if (bytes.limit() == sizeBytes) {
+                    probe = new Probe(new Version(sizeBytes, validator(answers.getLast())), answers.getLast());
+                    body = new Body(stream, bytes);
+                }
+            }
+        } catch (IOException e) {
+            // The download asks again.
+        }
+    }
+
+    @Override
+    public boolean isInMemory() {
+        return body != null;
     }
 
     @Override
@@ -168,9 +223,9 @@ public final class WebFile implements RemoteFile {
         return probe;
     }
 
-    private Probe firstByte() throws OriginException, InterruptedException {
-        List<HttpAnswer> answers = new ArrayList<>();
-        HttpContent.Get get = (method, headers, _) -> {
+    /** Asks for the digest too, and collects the answers to GET. */
+    private HttpContent.Get noting(List<HttpAnswer> answers) {
+        return (method, headers, _) -> {
             Map<String, String> all = new HashMap<>(WANT_DIGEST);
             all.putAll(headers);
             EndpointAnswer reached = requests.send(method, all, Purpose.ANSWER);
@@ -179,7 +234,11 @@ public final class WebFile implements RemoteFile {
             }
             return reached;
         };
-        try (OriginStream first = HttpContent.openRun(get, new ByteRange(0, 1), OptionalLong.empty())) {
+    }
+
+    private Probe firstByte() throws OriginException, InterruptedException {
+        List<HttpAnswer> answers = new ArrayList<>();
+        try (OriginStream first = HttpContent.openRun(noting(answers), new ByteRange(0, 1), OptionalLong.empty())) {
             HttpAnswer answer = answers.getLast();
             try {
                 if (answer.status() == 206) {
@@ -240,6 +299,7 @@ public final class WebFile implements RemoteFile {
     @Override
     public void close() {
         spare.close();
+        body = null; // the origin keeps this object
     }
 
     /** Reads the file under one of its names. */
@@ -271,6 +331,10 @@ public final class WebFile implements RemoteFile {
 
         @Override
         public OriginStream open(long offset) throws OriginException, InterruptedException {
+            Body read = body;
+            if (read != null) {
+                return read.open(offset, Long.MAX_VALUE);
+            }
             if (needsOneResponse) {
                 if (offset > 0) {
                     throw new OriginException.Malformed(
@@ -294,6 +358,10 @@ public final class WebFile implements RemoteFile {
         /** The swarm chooses runs in any order. */
         @Override
         public OriginStream openRun(ByteRange run) throws OriginException, InterruptedException {
+            Body read = body;
+            if (read != null) {
+                return read.open(run.offset(), run.end());
+            }
             OriginStream stream = requests.once(() -> HttpContent.openRun(this, run, OptionalLong.empty()));
             if (stream.sizeBytes() > run.length()) {
                 spare.keep(this::rest);

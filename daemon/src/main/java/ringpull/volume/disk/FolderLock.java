@@ -99,7 +99,7 @@ final class FolderLock implements AutoCloseable {
 
     private synchronized boolean tryAcquire(Duration timeout) throws IOException {
         try {
-            TargetFolder.share(Files.createDirectory(directory));
+            RecordAccess.share(Files.createDirectory(directory));
         } catch (FileAlreadyExistsException e) {
             if (!isFree(timeout)) {
                 return false;

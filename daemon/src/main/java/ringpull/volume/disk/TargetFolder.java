@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
@@ -52,6 +51,11 @@ public final class TargetFolder implements AutoCloseable {
     private final Set<RelativePath> unsynced = ConcurrentHashMap.newKeySet();
 
     private boolean areParentsSynced;
+
+    /** Whether the next sync must cover the whole file system. */
+    private volatile boolean hasUnsyncedLinks;
+
+    private volatile SyncRule rule;
     private volatile @Nullable FolderLock lock;
     private long limitBytes = Long.MAX_VALUE;
     private String beyondLimit = "";
@@ -68,6 +72,7 @@ public final class TargetFolder implements AutoCloseable {
         this.displayPath = displayPath;
         this.root = root;
         device = Inode.of(root).device();
+        rule = SyncRule.of(root);
     }
 
     /** Creates the folder if it is missing. */
@@ -192,6 +197,28 @@ public final class TargetFolder implements AutoCloseable {
         }
     }
 
+    /** Has the next {@link #sync} cover a new folder that was not entered, and that stays empty. */
+    public void syncEmptyFolderLater(RelativePath path) {
+        syncLater(rule == SyncRule.EACH_FILE ? path.parent() : path);
+    }
+
+    /** Creates a symbolic link in an entered folder. A link cannot be synced by itself. */
+    public Path createLink(Path there, Path to) throws IOException {
+        Path link = Files.createSymbolicLink(there, to);
+        if (rule == SyncRule.NO_JOURNAL) {
+            hasUnsyncedLinks = true;
+        }
+        return link;
+    }
+
+    /**
+     * Syncs filled files. Where that is safe, one sync serves all of them. Each reports its own failure when it is
+     * placed, and needs {@link UnnamedFile#syncName} afterwards.
+     */
+    public void syncTogether(List<UnnamedFile> files) {
+        UnnamedFile.syncTogether(files, rule);
+    }
+
     /**
      * Makes the entries of this folder durable, of all that were entered, and of those above it. Which of them changed does not
      * matter: a killed command or another rank may have changed one without a sync. A sync of the whole file system would also wait
@@ -199,11 +226,17 @@ public final class TargetFolder implements AutoCloseable {
      */
     public synchronized void sync() throws IOException {
         try {
+            if (hasUnsyncedLinks) {
+                root.syncFileSystem();
+                hasUnsyncedLinks = false;
+            }
             List<RelativePath> paths = List.copyOf(unsynced);
+            boolean areFoldersSynced = paths.size() > 1 && commitJournal();
             var _ = Parallel.map(paths, SYNC_THREADS, path -> {
                 Optional<Path> there = locate(path)
                         .filter(found -> Inode.at(found)
-                                .filter(inode -> !inode.status().isLink())
+                                .filter(inode -> !inode.status().isLink()
+                                        && !(areFoldersSynced && inode.status().isFolder() && sharesFileSystem(inode)))
                                 .isPresent());
                 if (there.isPresent()) {
                     sync(there.get());
@@ -221,6 +254,19 @@ public final class TargetFolder implements AutoCloseable {
                     displayPath + " is not safely on disk (" + e.getMessage()
                             + "): check the disk, and run the command again",
                     e);
+        }
+    }
+
+    /** Makes all folders durable with one sync, if the file system has a journal that allows that. */
+    private boolean commitJournal() {
+        if (rule != SyncRule.JOURNAL) {
+            return false;
+        }
+        try (Descriptor change = Descriptor.createUnnamed(path(), 0600)) {
+            change.sync();
+            return rule.coversOthers(root);
+        } catch (IOException e) {
+            return false; // the syncs of the folders report a lasting failure
         }
     }
 
@@ -306,34 +352,23 @@ public final class TargetFolder implements AutoCloseable {
         if (folder == null) {
             Path there = openFolder(path.parent(), created).path().resolve(path.name());
             if (create(there, path)) {
-                if (Bookkeeping.isName(path.names().getFirst())) {
-                    share(there);
+                if (Bookkeeping.contains(path.text())) {
+                    RecordAccess.shareWithReaders(there);
                 }
                 swept.add(path);
                 created.accept(path);
             }
             folder = Descriptor.openFolderItself(there);
             entered.put(path, folder);
+            if (!sharesFileSystem(Inode.of(folder))) {
+                rule = SyncRule.UNKNOWN; // another file system is mounted there
+            }
             if (entered.size() > OPEN_FOLDERS_MAX) {
                 entered.pollFirstEntry().getValue().close();
             }
         }
         sweep(path, folder);
         return folder;
-    }
-
-    /** Gives a new, empty directory the owner and mode of the one above it, as far as allowed, so that the same users can change it. */
-    public static void share(Path created) {
-        try (Descriptor open = Descriptor.openFolderItself(created)) {
-            Map<String, Object> above = Files.readAttributes(created.resolveSibling("."), "unix:mode,gid,uid");
-            if (TargetFolder.names(open.path()).isEmpty()) {
-                for (String attribute : List.of("mode", "gid", "uid")) {
-                    Files.setAttribute(open.path(), "unix:" + attribute, above.get(attribute));
-                }
-            }
-        } catch (IOException e) {
-            // Only root may change the owner, and some file systems have fixed modes.
-        }
     }
 
     private boolean create(Path folder, RelativePath path) throws IOException {

@@ -17,6 +17,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -44,12 +45,24 @@ public final class UnnamedFile implements AutoCloseable {
     private final Descriptor folder;
     private final @Nullable Descriptor unnamed;
     private final Path path;
-    private final FileChannel channel;
     private final Supplier<Thread> onExit =
             Suppliers.memoize(() -> Thread.ofPlatform().unstarted(this::removePart));
     private @Nullable FileLock partLock;
 
-    private UnnamedFile(Descriptor folder, @Nullable Descriptor unnamed, Path path, FileChannel channel) {
+    /** An unnamed file opens it only when it is needed. */
+    private @Nullable FileChannel channel;
+
+    private boolean isSynced;
+
+    /** The kernel reports a failed write only once. */
+    private @Nullable IOException syncFailure;
+
+    /** Whether the caller runs {@link #syncName}. */
+    private boolean isInGroup;
+
+    private boolean needsSyncAfterLink = true;
+
+    private UnnamedFile(Descriptor folder, @Nullable Descriptor unnamed, Path path, @Nullable FileChannel channel) {
         this.folder = folder;
         this.unnamed = unnamed;
         this.path = path;
@@ -58,16 +71,24 @@ public final class UnnamedFile implements AutoCloseable {
 
     /** @param mode the permissions, before the umask */
     public static UnnamedFile in(Descriptor folder, int mode) throws IOException {
-        Descriptor unnamed = null;
         try {
-            unnamed = Descriptor.createUnnamed(folder.path(), mode);
-            return new UnnamedFile(folder, unnamed, unnamed.path(), unnamed.channel());
+            Descriptor unnamed = Descriptor.createUnnamed(folder.path(), mode);
+            return new UnnamedFile(folder, unnamed, unnamed.path(), null);
         } catch (IOException e) {
-            if (unnamed != null) {
-                unnamed.close();
-            }
             return partIn(folder, mode); // fails again if the cause is not the file system's type
         }
+    }
+
+    /** A path that leads to it until it is placed or closed. */
+    public Path path() {
+        return path;
+    }
+
+    private FileChannel opened() throws IOException {
+        if (channel == null) {
+            channel = Objects.requireNonNull(unnamed).channel();
+        }
+        return channel;
     }
 
     static UnnamedFile partIn(Descriptor folder, int mode) throws IOException {
@@ -123,12 +144,12 @@ public final class UnnamedFile implements AutoCloseable {
      * Has the kernel fill it from a file of the store, and verifies each part of the copy while that is in the page cache. Returns false if a part is
      * wrong, and after an I/O error, which {@link #write} then avoids or reports.
      */
-    public boolean copy(LentFile source, LongConsumer progress) throws FreeSpace.Exhausted, InterruptedException {
+    public boolean copy(LentFile source, LongConsumer progress) throws IOException, InterruptedException {
         Descriptor file = Objects.requireNonNull(unnamed);
         long sizeBytes = source.blob().sizeBytes();
         boolean isAllocated = FreeSpace.allocate(folder, file, sizeBytes);
         return new LadderPass(
-                        source, channel, part -> file.copy(source.file(), part.offset(), part.length()), bytes -> {
+                        source, opened(), part -> file.copy(source.file(), part.offset(), part.length()), bytes -> {
                             if (!isAllocated) {
                                 FreeSpace.check(folder, sizeBytes - bytes);
                             }
@@ -138,8 +159,8 @@ public final class UnnamedFile implements AutoCloseable {
     }
 
     /** Verifies it after {@link #share}. */
-    public boolean matches(LentFile source, LongConsumer progress) throws InterruptedException {
-        return new LadderPass(source, channel, _ -> {}, progress::accept).run();
+    public boolean matches(LentFile source, LongConsumer progress) throws IOException, InterruptedException {
+        return new LadderPass(source, opened(), _ -> {}, progress::accept).run();
     }
 
     /**
@@ -192,7 +213,7 @@ public final class UnnamedFile implements AutoCloseable {
      */
     public void write(InputStream content, long sizeBytes, LongConsumer progress) throws IOException {
         lockPart();
-        channel.truncate(0);
+        FileChannel out = opened().truncate(0);
         byte[] step = new byte[sizeBytes == UNKNOWN_SIZE ? STEP_BYTES : Math.clamp(sizeBytes, 1, STEP_BYTES)];
         long written = 0;
         while (true) {
@@ -204,7 +225,7 @@ public final class UnnamedFile implements AutoCloseable {
                 break;
             }
             while (bytes.hasRemaining()) {
-                written += channel.write(bytes);
+                written += out.write(bytes);
             }
             progress.accept(written);
         }
@@ -213,10 +234,23 @@ public final class UnnamedFile implements AutoCloseable {
         }
     }
 
+    /** Fills it while it is empty. This costs the fewest calls, which counts in a tree of many files. */
+    public void write(ByteBuffer content) throws IOException {
+        FreeSpace.check(folder, content.remaining());
+        if (unnamed != null) {
+            unnamed.writeFully(content, 0);
+            return;
+        }
+        FileChannel out = channel();
+        while (content.hasRemaining()) {
+            out.write(content);
+        }
+    }
+
     /** For a caller that writes at positions of its own. */
-    public FileChannel channel() {
+    public FileChannel channel() throws IOException {
         lockPart();
-        return channel;
+        return opened();
     }
 
     /** Fails unless this many more bytes fit on the disk. */
@@ -227,19 +261,20 @@ public final class UnnamedFile implements AutoCloseable {
     private void lockPart() {
         try {
             if (unnamed == null) {
-                partLock = channel.tryLock();
+                partLock = opened().tryLock();
             }
         } catch (IOException e) {
             // The file system has no locks.
         }
     }
 
-    /** Lets all users who can enter its folder read it, whatever the umask is. */
-    public void openToAll() {
-        try {
-            Files.setPosixFilePermissions(path, permissions(0644));
-        } catch (IOException e) {
-            // The file system has fixed modes.
+    /** Returns its status after it has got a name. */
+    public FileStatus status(String name) throws IOException {
+        if (unnamed != null) {
+            return FileStatus.of(unnamed);
+        }
+        try (Descriptor open = Descriptor.openItself(folder.path().resolve(name))) {
+            return FileStatus.of(open);
         }
     }
 
@@ -250,10 +285,67 @@ public final class UnnamedFile implements AutoCloseable {
         }
     }
 
+    /** See {@link TargetFolder#syncTogether}. */
+    static void syncTogether(List<UnnamedFile> files, SyncRule rule) {
+        for (UnnamedFile file : files) {
+            file.isInGroup = true;
+            file.needsSyncAfterLink = rule.needsSyncAfterLink();
+        }
+        if (files.size() > 1 && (rule == SyncRule.JOURNAL || rule == SyncRule.NO_JOURNAL)) {
+            List<UnnamedFile> written =
+                    files.stream().filter(UnnamedFile::awaitWrites).toList();
+            if (!written.isEmpty() && written.getLast().trySync() && rule.coversOthers(written.getLast().folder)) {
+                written.forEach(file -> file.isSynced = true);
+            }
+        }
+        files.forEach(UnnamedFile::trySync);
+    }
+
+    private boolean awaitWrites() {
+        try {
+            if (unnamed != null) {
+                unnamed.awaitWrites();
+            }
+            return unnamed != null;
+        } catch (IOException e) {
+            syncFailure = e;
+            return false;
+        }
+    }
+
+    private boolean trySync() {
+        try {
+            if (!isSynced && syncFailure == null) {
+                sync();
+                isSynced = true;
+            }
+        } catch (IOException e) {
+            syncFailure = e;
+        }
+        return isSynced;
+    }
+
+    private void sync() throws IOException {
+        if (unnamed == null) {
+            opened().force(true);
+        } else {
+            unnamed.sync();
+        }
+    }
+
+    /** Completes {@link #place} for a file of a group. See {@link SyncRule#needsSyncAfterLink}. */
+    public void syncName() throws IOException {
+        if (unnamed != null && needsSyncAfterLink) {
+            unnamed.sync();
+            needsSyncAfterLink = false;
+        }
+    }
+
     /** Like {@link #place}, but replaces a file of that name in one step. A program that has the old file open keeps it. */
     public void replace(String name) throws IOException {
         String part = PartFiles.newName();
         place(part);
+        syncName(); // or a power cut could lose both files
         Files.move(folder.path().resolve(part), folder.path().resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }
 
@@ -263,11 +355,13 @@ public final class UnnamedFile implements AutoCloseable {
      * @throws FileAlreadyExistsException if the name exists by now, with other content
      */
     public void place(String name) throws IOException {
-        channel.force(true);
+        if (!trySync()) {
+            throw Objects.requireNonNull(syncFailure);
+        }
         Path there = folder.path().resolve(name);
         try {
             if (unnamed == null) {
-                channel.close(); // some file systems report errors only now, or cannot rename an open file
+                opened().close(); // some file systems report errors only now, or cannot rename an open file
                 Files.move(path, there);
             } else {
                 unnamed.link(there);
@@ -278,6 +372,9 @@ public final class UnnamedFile implements AutoCloseable {
                 throw e;
             }
             TargetFolder.sync(there);
+        }
+        if (!isInGroup) {
+            syncName();
         }
     }
 
@@ -292,7 +389,9 @@ public final class UnnamedFile implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            channel.close();
+            if (channel != null) {
+                channel.close();
+            }
         } finally {
             if (unnamed == null) {
                 removePart();

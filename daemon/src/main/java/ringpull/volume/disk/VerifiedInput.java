@@ -19,8 +19,12 @@ public final class VerifiedInput extends InputStream {
     /** @param expected may be {@link ContentPart#UNKNOWN_DIGEST} */
     public VerifiedInput(InputStream in, Digest expected) {
         this.in = in;
-        this.verification =
-                expected.equals(ContentPart.UNKNOWN_DIGEST) ? Verification.unnamed() : new Verification(expected);
+        this.verification = verification(expected);
+    }
+
+    /** @param expected may be {@link ContentPart#UNKNOWN_DIGEST} */
+    public static Verification verification(Digest expected) {
+        return expected.equals(ContentPart.UNKNOWN_DIGEST) ? Verification.unnamed() : new Verification(expected);
     }
 
     @Override

@@ -184,7 +184,7 @@ final class ArchiveExtraction {
         Path to = Path.of(link);
         place(
                 path,
-                there -> Files.createSymbolicLink(there, to),
+                there -> target.createLink(there, to),
                 there -> Files.isSymbolicLink(there)
                         && Files.readSymbolicLink(there).equals(to));
     }

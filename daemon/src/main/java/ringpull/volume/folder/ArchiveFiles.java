@@ -1,9 +1,9 @@
 package ringpull.volume.folder;
 
 import com.google.common.io.ByteStreams;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Optional;
@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.disk.UnnamedFile;
 import ringpull.volume.list.Original;
 import ringpull.volume.list.RelativePath;
 
@@ -22,6 +23,10 @@ final class ArchiveFiles implements AutoCloseable {
     private final Set<RelativePath> waiting = new HashSet<>();
     private final WriteQueue<Outcome> queue = new WriteQueue<>(WriteQueue.GROUP_FILES_MAX, this::ended);
     private @Nullable IOException firstFailure;
+
+    private interface Filling {
+        void fill(UnnamedFile into) throws IOException;
+    }
 
     private record Outcome(RelativePath path, Optional<IOException> failure) {}
 
@@ -40,7 +45,7 @@ final class ArchiveFiles implements AutoCloseable {
             throws IOException, InterruptedException {
         target.spend(sizeBytes);
         if (sizeBytes > WriteQueue.FILE_BYTES_MAX) {
-            try (PendingFile file = fill(path, mode, sizeBytes, content, progress)) {
+            try (PendingFile file = fill(path, mode, into -> into.write(content, sizeBytes, progress))) {
                 place(file, path);
             }
         } else {
@@ -54,12 +59,10 @@ final class ArchiveFiles implements AutoCloseable {
 
     private WriteQueue.Filled<Outcome> fillSmall(RelativePath path, int mode, byte[] bytes) {
         try {
-            PendingFile file = fill(path, mode, bytes.length, new ByteArrayInputStream(bytes), _ -> {});
+            PendingFile file = fill(path, mode, into -> into.write(ByteBuffer.wrap(bytes)));
             return file.then(
-                    () -> {
-                        place(file, path);
-                        return new Outcome(path, Optional.empty());
-                    },
+                    () -> place(file, path),
+                    () -> new Outcome(path, Optional.empty()),
                     e -> new Outcome(path, Optional.of(e)));
         } catch (IOException e) {
             return () -> new Outcome(path, Optional.of(e));
@@ -67,11 +70,10 @@ final class ArchiveFiles implements AutoCloseable {
     }
 
     /** The file has no setuid bit, and its owner can always read and write it. */
-    private PendingFile fill(RelativePath path, int mode, long sizeBytes, InputStream content, LongConsumer progress)
-            throws IOException {
+    private PendingFile fill(RelativePath path, int mode, Filling filling) throws IOException {
         PendingFile file = PendingFile.in(target, path.parent(), (mode & 0777) | 0600, Original.UNLISTED);
         try {
-            file.content().write(content, sizeBytes, progress);
+            filling.fill(file.content());
             return file;
         } catch (IOException | RuntimeException e) {
             file.close();

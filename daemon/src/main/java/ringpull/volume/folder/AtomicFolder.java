@@ -2,6 +2,8 @@ package ringpull.volume.folder;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import com.google.common.collect.Iterables;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryIteratorException;
@@ -27,16 +29,19 @@ import ringpull.host.os.Descriptor;
 import ringpull.host.os.Processes;
 import ringpull.volume.disk.TargetFolder;
 import ringpull.volume.list.ArtifactLayers;
+import ringpull.volume.list.RelativePath;
 import ringpull.volume.record.CopyRecord;
 import ringpull.volume.record.FileDigests;
 
 /**
  * The target of {@code pull --atomic}: a link to one complete version in the directory {@code .NAME.versions} beside it. A version
- * is called {@code NUMBER-DIGEST}, with {@code .partial} until it is complete. {@code NUMBER-DIGEST.files} lists what was written into
- * it, so that nothing else is ever removed. Used by one thread.
+ * is called {@code NUMBER-DIGITS}, with {@code .partial} until it is complete. All users can read a link, and a digest may be the
+ * right to read the files, so that name has only the first digits. {@code NUMBER-DIGITS.files} has the whole digest, and then lists what was written
+ * into the version, so that nothing else but {@link Bytecode} is ever removed. Release 0.9.0 put the whole digest into the name instead. Used by one thread.
  */
 public final class AtomicFolder implements AutoCloseable {
-    private static final Pattern VERSION = Pattern.compile("\\d{9}-[0-9a-f]{64}");
+    private static final Pattern VERSION = Pattern.compile("\\d{9}-(?:[0-9a-f]{12}|[0-9a-f]{64})");
+    private static final int ID_DIGITS = 12;
     private static final int NUMBER_DIGITS = 9;
     private static final String PARTIAL = ".partial";
     private static final String LIST = ".files";
@@ -51,6 +56,7 @@ public final class AtomicFolder implements AutoCloseable {
 
     private TargetFolder.@Nullable Turn turn;
     private String staged = "";
+    private String stagedId = "";
 
     /** @param link see {@link #check} */
     public AtomicFolder(Path link) throws IOException {
@@ -101,9 +107,25 @@ public final class AtomicFolder implements AutoCloseable {
     public static Optional<String> version(Path link) {
         Optional<String> name = current(link);
         if (name.isPresent() && Files.isDirectory(link)) {
-            return Optional.of("sha256:" + name.get().substring(NUMBER_DIGITS + 1));
+            return Optional.of(idOf(directory(link), name.get()));
         }
         return Files.isDirectory(directory(link)) ? Optional.of("") : Optional.empty();
+    }
+
+    /** The whole digest of a version; empty if this user cannot read it. */
+    private static String idOf(Path directory, String version) {
+        String digits = version.substring(NUMBER_DIGITS + 1);
+        if (digits.length() > ID_DIGITS) {
+            return "sha256:" + digits;
+        }
+        try (BufferedReader lines = Files.newBufferedReader(directory.resolve(version + LIST))) {
+            return Optional.ofNullable(lines.readLine())
+                    .flatMap(Digest::tryParse)
+                    .map(Digest::toString)
+                    .orElse("");
+        } catch (IOException e) {
+            return "";
+        }
     }
 
     private static Optional<String> current(Path link) {
@@ -124,7 +146,8 @@ public final class AtomicFolder implements AutoCloseable {
 
     /** The folder of the current version, if that is this one and lacks no file. */
     public Optional<Path> find(Digest id) {
-        Optional<String> name = current(link).filter(version -> version.endsWith(id.hex()));
+        Optional<String> name =
+                current(link).filter(version -> idOf(directory, version).equals(id.toString()));
         try {
             return name.isPresent() && listing(directory.resolve(name.get())).containsAll(list(name.get()))
                     ? name.map(directory::resolve)
@@ -145,14 +168,14 @@ public final class AtomicFolder implements AutoCloseable {
      * The caller closes the result.
      */
     public Optional<ArtifactCopy> openUnchanged(
-            Digest id, List<ArtifactLayers.Entry> files, Path store, ArtifactCopy.Progress progress)
+            Digest id, List<ArtifactLayers.Entry> files, EntrySource source, Path store, ArtifactCopy.Progress progress)
             throws IOException {
         boolean isReadOnly = isReadOnly(link);
         // Release 0.4.0 names the version of a single file after its content.
         Optional<Path> version = isReadOnly && files.size() == 1 ? current(link).map(directory::resolve) : find(id);
         if (version.isPresent()) {
             ArtifactCopy existing = open(version.get(), store, progress);
-            if (isReadOnly || files.stream().allMatch(existing::hasContent)) {
+            if (isReadOnly || existing.plan(files, source).isComplete()) {
                 unlock();
                 return Optional.of(existing);
             }
@@ -184,7 +207,7 @@ public final class AtomicFolder implements AutoCloseable {
         current(link).map(directory::resolve).ifPresent(sources::add);
         boolean resumes = false;
         for (String name : versions(PARTIAL)) {
-            if (!resumes && name.endsWith(id.hex())) {
+            if (!resumes && id.hex().startsWith(name.substring(NUMBER_DIGITS + 1))) {
                 resumes = sources.add(directory.resolve(name + PARTIAL));
             } else {
                 removePartial(name);
@@ -195,7 +218,8 @@ public final class AtomicFolder implements AutoCloseable {
                 .mapToLong(name -> Long.parseLong(name.substring(0, NUMBER_DIGITS)))
                 .max()
                 .orElse(0);
-        staged = String.format(Locale.ROOT, "%09d-%s", last + 1, id.hex());
+        staged = String.format(Locale.ROOT, "%09d-%s", last + 1, id.hex().substring(0, ID_DIGITS));
+        stagedId = id.toString();
         return new ArtifactCopy(directory.resolve(staged + PARTIAL), store, progress, record).reusing(sources);
     }
 
@@ -212,11 +236,12 @@ public final class AtomicFolder implements AutoCloseable {
         Set<String> files = listing(partial);
         boolean isNew = previous.isEmpty() || !hasSameFiles(previous.get(), partial, files, hasTimes);
         if (isNew) {
-            TargetFolder.sync(Files.write(directory.resolve(staged + LIST), files));
+            TargetFolder.sync(
+                    Files.write(directory.resolve(staged + LIST), Iterables.concat(List.of(stagedId), files)));
             versions.checkLock();
             Files.move(partial, directory.resolve(staged), StandardCopyOption.ATOMIC_MOVE);
             Files.deleteIfExists(directory.resolve(NEXT_LINK));
-            Path next = Files.createSymbolicLink(directory.resolve(NEXT_LINK), target(link, staged));
+            Path next = versions.createLink(directory.resolve(NEXT_LINK), target(link, staged));
             versions.sync();
             versions.checkLock();
             check(link);
@@ -244,7 +269,7 @@ public final class AtomicFolder implements AutoCloseable {
     /** Whether the staged version has the same files as the current one. */
     private boolean hasSameFiles(String current, Path partial, Set<String> files, boolean hasTimes) {
         try {
-            if (!current.endsWith(staged.substring(NUMBER_DIGITS)) || !files.equals(list(current))) {
+            if (!idOf(directory, current).equals(stagedId) || !files.equals(list(current))) {
                 return false;
             }
             for (Path file : tree(partial)) {
@@ -317,6 +342,23 @@ public final class AtomicFolder implements AutoCloseable {
             }
             Files.deleteIfExists(directory.resolve(name + LIST));
         }
+        for (String name : versions("")) {
+            Path folder = directory.resolve(name);
+            if (!Files.exists(directory.resolve(name + LIST)) && hasOnlyBytecode(folder) && !isInUse(folder)) {
+                removeListed(folder, listing(folder));
+            }
+        }
+    }
+
+    /** Release 0.9.0 left such a folder in place of a version that Python had used. */
+    private static boolean hasOnlyBytecode(Path folder) throws IOException {
+        return Files.isDirectory(folder, NOFOLLOW_LINKS)
+                && tree(folder).stream()
+                        .allMatch(path -> Files.isDirectory(path, NOFOLLOW_LINKS) || isBytecode(folder, path));
+    }
+
+    private static boolean isBytecode(Path folder, Path path) {
+        return Bytecode.isCacheOrFolder(new RelativePath(folder.relativize(path).toString()), path);
     }
 
     private static boolean isInUse(Path folder) throws IOException {
@@ -331,7 +373,7 @@ public final class AtomicFolder implements AutoCloseable {
     private void removeListed(Path folder, Set<String> listed) throws IOException {
         for (Path path : tree(folder).reversed()) {
             try {
-                if (path.equals(folder) || listed.contains(line(folder, path))) {
+                if (path.equals(folder) || listed.contains(line(folder, path)) || isBytecode(folder, path)) {
                     delete(path);
                 }
             } catch (DirectoryNotEmptyException e) {
@@ -351,7 +393,9 @@ public final class AtomicFolder implements AutoCloseable {
     }
 
     private Set<String> list(String version) throws IOException {
-        return new HashSet<>(Files.readAllLines(directory.resolve(version + LIST)));
+        Set<String> lines = new HashSet<>(Files.readAllLines(directory.resolve(version + LIST)));
+        lines.remove(idOf(directory, version));
+        return lines;
     }
 
     private static Set<String> listing(Path folder) throws IOException {

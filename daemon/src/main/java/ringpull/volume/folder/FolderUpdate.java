@@ -1,5 +1,7 @@
 package ringpull.volume.folder;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
@@ -39,7 +41,7 @@ import ringpull.volume.record.FolderRecord.Written;
 
 /**
  * Writes one version of a published name over the one that a folder has. It changes only files that {@link FolderRecord} lists, and
- * that still have the listed content. All others are the user's. Used once.
+ * that still have the listed content. All others are the user's, except {@link Bytecode}. Used once.
  */
 public final class FolderUpdate {
     private static final int OBSTACLES_NAMED_MAX = 20;
@@ -59,6 +61,9 @@ public final class FolderUpdate {
 
     /** The files and empty folders that earlier pulls wrote, and that are unchanged. */
     private final Map<RelativePath, Digest> owned = new HashMap<>();
+
+    /** The folders of earlier versions that the new one lacks. */
+    private final Set<RelativePath> departing = new HashSet<>();
 
     /** What an update needs from the command. */
     public interface Caller {
@@ -110,7 +115,7 @@ public final class FolderUpdate {
             }
         }
         // The ranks that did not write verify at the same time, without the lock.
-        Optional<List<PlacedLayer>> verified = verify(root, entries);
+        Optional<List<PlacedLayer>> verified = verify(entries, source);
         if (verified.isPresent()) {
             return verified;
         }
@@ -125,41 +130,28 @@ public final class FolderUpdate {
     }
 
     /** Empty unless the folder has every file. */
-    private Optional<List<PlacedLayer>> verify(Digest root, List<Entry> entries) throws IOException {
-        List<LayerWriter.Found> found = copy.compare(entries);
-        List<PlacedLayer> placed = new ArrayList<>();
-        for (int i = 0; i < entries.size(); i++) {
-            ArtifactLayer layer = entries.get(i).layer();
-            try {
-                if (!found.get(i).hasContent() && !isPresent(layer)) {
-                    return Optional.empty();
-                }
-            } catch (IOException e) {
-                if (hasVersion(root)) {
-                    throw new IOException(layer.name() + " cannot be verified: " + FileProblem.describe(e), e);
-                }
-                return Optional.empty(); // Another command is writing another version.
-            }
-            placed.add(PlacedLayer.of(layer.part(), layer.name(), State.SAME, ""));
+    private Optional<List<PlacedLayer>> verify(List<Entry> entries, ArtifactSource source)
+            throws IOException, InterruptedException {
+        PackReader reader = new PackReader(source);
+        FolderPlan plan = copy.plan(entries, reader);
+        if (!plan.isComplete()) {
+            return Optional.empty();
         }
-        copy.adoptTimes(entries, found);
+        Optional<Path> file = entries.stream()
+                .filter(entry -> entry.layer().form() == Form.FILE)
+                .findFirst()
+                .flatMap(entry -> target.find(RelativePath.parse(entry.name())));
+        if (file.isPresent()) {
+            record.restrictTo(file.get());
+        }
         target.syncLater(new RelativePath(Bookkeeping.state(name)));
-        copy.progress().begins(placed.size());
-        placed.forEach(copy.progress()::ended);
-        return Optional.of(placed);
+        return Optional.of(copy.carryOut(plan, reader));
     }
 
-    private boolean isPresent(ArtifactLayer layer) throws IOException {
-        Optional<RelativePath> path = RelativePath.ofEntry(layer.name());
-        Optional<Path> there = path.flatMap(target::find);
-        if (there.isEmpty()) {
-            return false;
-        }
-        return switch (layer.form()) {
-            case FILE -> digests.matches(there.get(), layer.part());
-            case LINK -> hasContent(path.get(), layer.identity());
-            default -> layer.part().digest().equals(EMPTY) && target.isFolder(path.get());
-        };
+    private boolean isPresent(ArtifactLayer layer, RelativePath path) throws IOException {
+        return layer.form() == Form.FILE
+                ? digests.matches(target.path().resolve(path.text()), layer.part())
+                : hasContent(path, layer.identity());
     }
 
     private Optional<List<PlacedLayer>> update(Digest root, List<Entry> entries, ArtifactSource source, Caller caller)
@@ -178,25 +170,45 @@ public final class FolderUpdate {
         }
         boolean isPacked =
                 entries.stream().anyMatch(entry -> entry.layer().packOffset().isPresent());
-        Set<Written> earlier = record.files();
+        List<Written> earlier = record.files();
         if (FolderRecord.isOfEarlierRelease(target.path(), name)) {
             earlier.addAll(writtenByEarlierRelease(source, caller));
         }
-        Set<Written> written = prepare(earlier);
-        Set<Written> all = new HashSet<>(written);
-        owned.forEach((path, digest) -> all.add(new Written(path.toString(), digest)));
+        List<Written> written = prepare(earlier);
+        earlier.clear();
         if (!owned.isEmpty() && !FolderRecord.version(target.path(), name).equals(Optional.of(root.toString()))) {
             caller.beginsMix();
         }
-        record.begin(all, isPacked);
+        record.begin(
+                Iterables.concat(
+                        written,
+                        Iterables.transform(
+                                Maps.filterEntries(owned, file -> !isWanted(file))
+                                        .entrySet(),
+                                file -> new Written(file.getKey().toString(), file.getValue()))),
+                isPacked);
         removeOwned(this::hasOtherType);
         updateModes();
-        List<PlacedLayer> placed = copy.write(entries, source, owned);
+        List<PlacedLayer> placed = write(entries, new PackReader(source));
         if (placed.stream().noneMatch(layer -> layer.state().isFailure())) {
             removeOwned(path -> !wanted.containsKey(path));
             record.complete(written, root, isPacked);
         }
         return Optional.of(placed);
+    }
+
+    private boolean isWanted(Map.Entry<RelativePath, Digest> file) {
+        ArtifactLayer layer = wanted.get(file.getKey());
+        return layer != null && layer.isSingle() && layer.identity().equals(file.getValue());
+    }
+
+    private List<PlacedLayer> write(List<Entry> entries, EntrySource source) throws IOException, InterruptedException {
+        copy.existing().mayReplace(owned);
+        try {
+            return copy.carryOut(copy.plan(entries, source), source);
+        } finally {
+            copy.existing().mayReplace(Map.of());
+        }
     }
 
     private Set<Written> writtenByEarlierRelease(ArtifactSource source, Caller caller)
@@ -220,16 +232,17 @@ public final class FolderUpdate {
     }
 
     /** Finds the owned files, and checks that no others are in the way. Returns those of the new version that will be owned. */
-    private Set<Written> prepare(Set<Written> earlier) throws IOException {
+    private List<Written> prepare(List<Written> earlier) throws IOException {
         String unchanged = "nothing in " + target.displayPath() + " was changed: ";
         Set<String> obstacles = new TreeSet<>();
-        Set<Written> written = new HashSet<>();
+        List<Written> written = new ArrayList<>();
         Set<RelativePath> remainders = new HashSet<>();
         String current = "";
         try {
             for (Written file : earlier) {
                 current = file.path();
                 Optional<RelativePath> path = RelativePath.ofEntry(file.path());
+                path.ifPresent(this::noteDeparture);
                 if (path.isPresent() && hasContent(path.get(), file.digest())) {
                     owned.put(path.get(), file.digest());
                 } else if (path.isPresent()) {
@@ -262,6 +275,14 @@ public final class FolderUpdate {
                             : " exist with different content: remove them, or choose another folder"));
         }
         return written;
+    }
+
+    /** Notes the folders of an earlier file that the new version lacks. */
+    private void noteDeparture(RelativePath file) {
+        RelativePath folder = file.parent();
+        while (!folder.isTop() && !folders.contains(folder) && departing.add(folder)) {
+            folder = folder.parent();
+        }
     }
 
     private ArtifactLayer layer(RelativePath path) {
@@ -298,14 +319,15 @@ public final class FolderUpdate {
         boolean isFree = target.find(path).isEmpty()
                 || (isItself && !layer.isSingle() && target.isFolder(path))
                 || isOwned(path)
-                || (isItself && layer.isSingle() && isPresent(layer));
+                || (isItself && layer.isSingle() && isPresent(layer, path));
         return isFree ? Optional.empty() : Optional.of(path);
     }
 
-    /** Whether this is an owned file, or a folder that has nothing else. */
+    /** Whether this is an owned file, compiled Python, or a folder that has nothing else. */
     private boolean isOwned(RelativePath path) throws IOException {
         if (!target.isFolder(path)) {
-            return owned.containsKey(path);
+            return owned.containsKey(path)
+                    || Bytecode.isCacheOrFolder(path, target.path().resolve(path.text()));
         }
         List<Path> children;
         try (Stream<Path> list = Files.list(target.path().resolve(path.toString()))) {
@@ -317,7 +339,7 @@ public final class FolderUpdate {
                 return false;
             }
         }
-        return !children.isEmpty() || owned.containsKey(path);
+        return !children.isEmpty() || owned.containsKey(path) || path.name().equals(Bytecode.FOLDER);
     }
 
     /**
@@ -343,10 +365,25 @@ public final class FolderUpdate {
                 .filter(selects)
                 .sorted(Comparator.comparing(RelativePath::toString).reversed())
                 .toList();
+        removeBytecode(selected);
         for (RelativePath path : selected) {
             if (hasContent(path, Objects.requireNonNull(owned.remove(path)))) {
                 target.checkLock();
                 remove(path);
+            }
+        }
+    }
+
+    /** A folder that keeps only its compiled files could still be imported, as an empty package. */
+    private void removeBytecode(List<RelativePath> removed) throws IOException {
+        var _ = Bytecode.removeFor(target, removed.stream(), wanted::containsKey);
+        Set<RelativePath> affected = new HashSet<>(departing);
+        removed.forEach(path -> affected.add(path.parent()));
+        for (RelativePath folder : affected) {
+            RelativePath cache = Bytecode.folderIn(folder);
+            if (!folders.contains(cache) && target.isFolder(cache)) {
+                var _ = Bytecode.remove(target, folder, _ -> departing.contains(folder));
+                remove(cache);
             }
         }
     }

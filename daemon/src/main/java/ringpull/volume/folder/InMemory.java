@@ -10,12 +10,20 @@ import ringpull.volume.list.ArtifactSource;
 
 /** Content that needs nothing from the daemon any more. The writer still verifies it. */
 @SuppressWarnings("ArrayRecordComponent") // it is never compared
-record InMemory(Optional<Path> stored, byte[] bytes, int offset, int length) implements ArtifactSource.Content {
+record InMemory(Optional<Path> stored, Optional<ContentPart> learned, byte[] bytes, int offset, int length)
+        implements ArtifactSource.Content {
+    static final int BYTES_MAX = 16 << 20;
+
+    InMemory(byte[] bytes, int offset, int length) {
+        this(Optional.empty(), Optional.empty(), bytes, offset, length);
+    }
+
     /** Reads a small blob, and one byte more if it has that. */
     static InMemory read(ArtifactSource.Content content, ContentPart blob) throws IOException, InterruptedException {
         try (InputStream in = content.open()) {
-            byte[] bytes = new byte[(int) blob.sizeBytes() + 1];
-            return new InMemory(content.stored(), bytes, 0, in.readNBytes(bytes, 0, bytes.length));
+            byte[] bytes = new byte
+                    [(int) Math.min(BYTES_MAX, content.learned().orElse(blob).sizeBytes()) + 1];
+            return new InMemory(content.stored(), content.learned(), bytes, 0, in.readNBytes(bytes, 0, bytes.length));
         }
     }
 

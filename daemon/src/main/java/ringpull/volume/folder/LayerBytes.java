@@ -2,10 +2,12 @@ package ringpull.volume.folder;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.DigestMismatch;
+import ringpull.core.blob.Verification;
 import ringpull.core.manifest.ContentPart;
 import ringpull.volume.disk.UnnamedFile;
 import ringpull.volume.disk.VerifiedInput;
@@ -24,7 +26,10 @@ final class LayerBytes {
             throws IOException, InterruptedException {
         try (LentFile lent = file.takesKernelCopy() ? content.borrow().orElse(null) : null) {
             if (lent == null) {
-                return content.stored().filter(file::share).isPresent() && isBlob(file.read(), part)
+                // A clone of a small file saves little, and costs more calls than a copy.
+                return !(content instanceof InMemory)
+                                && content.stored().filter(file::share).isPresent()
+                                && isBlob(file.read(), part)
                         ? Optional.of(State.SHARED)
                         : Optional.empty();
             }
@@ -41,6 +46,9 @@ final class LayerBytes {
     static Digest stream(UnnamedFile file, Content content, ArtifactLayer layer, LongConsumer progress)
             throws IOException, DigestMismatch, InterruptedException {
         boolean isPlain = layer.form() == Form.FILE;
+        if (isPlain && content instanceof InMemory small) {
+            return write(file, ByteBuffer.wrap(small.bytes(), small.offset(), small.length()), layer.part());
+        }
         try (VerifiedInput in = new VerifiedInput(content.open(), layer.part().digest());
                 InputStream plain = isPlain ? in : Compression.decompress(in)) {
             file.write(plain, isPlain ? layer.part().sizeBytes() : UnnamedFile.UNKNOWN_SIZE, progress);
@@ -49,6 +57,18 @@ final class LayerBytes {
             content.repair(); // for the next pull
             throw e;
         }
+    }
+
+    private static Digest write(UnnamedFile file, ByteBuffer bytes, ContentPart part)
+            throws IOException, DigestMismatch {
+        if (bytes.remaining() != part.sizeBytes()) {
+            throw new IOException("received " + bytes.remaining() + " bytes instead of " + part.sizeBytes());
+        }
+        Verification verification = VerifiedInput.verification(part.digest());
+        verification.update(bytes.duplicate());
+        Digest digest = verification.finish().digest();
+        file.write(bytes);
+        return digest;
     }
 
     private static boolean isBlob(InputStream file, ContentPart part) throws IOException {

@@ -92,7 +92,7 @@ public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> 
         for (Map.Entry<String, Path> link : links) {
             RelativePath path = parse(link.getKey());
             try (Descriptor folder = target.enter(path.parent())) {
-                Files.createSymbolicLink(folder.path().resolve(path.name()), link.getValue());
+                target.createLink(folder.path().resolve(path.name()), link.getValue());
             } catch (FileAlreadyExistsException e) {
                 checkLink(target.path(), link);
             }

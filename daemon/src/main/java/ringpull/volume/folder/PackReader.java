@@ -4,7 +4,7 @@ import com.google.common.io.ByteStreams;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
-import java.util.Optional;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.DigestMismatch;
 import ringpull.core.manifest.ContentPart;
@@ -18,7 +18,7 @@ import ringpull.volume.list.LentFile;
  * Gets the content of layers from a source. The files of a pack follow each other in a list, so one pack is kept in memory. So is the
  * empty blob, which all links and empty folders have. Used by one thread.
  */
-final class PackReader {
+public final class PackReader implements EntrySource {
     private final ArtifactSource source;
     private @Nullable ContentPart current;
     private byte[] bytes = new byte[0];
@@ -26,25 +26,35 @@ final class PackReader {
     /** Fails all files of the current pack, without a download for each. */
     private @Nullable IOException failure;
 
-    PackReader(ArtifactSource source) {
+    public PackReader(ArtifactSource source) {
         this.source = source;
     }
 
     LayerWriter.Download download(Entry entry) {
+        return blob -> get(entry, blob);
+    }
+
+    @Override
+    public ArtifactSource.Content get(Entry entry, ContentPart blob) throws IOException, InterruptedException {
         ArtifactLayer layer = entry.layer();
         boolean isKept =
                 layer.packOffset().isPresent() || layer.form() == ArtifactLayer.Form.LINK || layer.isEmptyFolder();
-        return blob -> isKept
+        return isKept
                 ? new InMemory(
-                        Optional.empty(),
                         load(entry.content(layer.blobs().getFirst())),
                         layer.packOffset().orElse(0),
                         (int) blob.sizeBytes())
                 : source.get(entry.content(blob));
     }
 
-    /** See {@link ArtifactSource#hasSpaceFor}. */
-    boolean hasSpaceFor(Entry entry) {
+    @Override
+    public void expect(List<Entry> entries) {
+        source.expect(
+                entries.stream().flatMap(entry -> entry.contents().stream()).toList());
+    }
+
+    @Override
+    public boolean hasSpaceFor(Entry entry) {
         ContentPart blob = entry.layer().blobs().getFirst();
         return blob.equals(current) || source.hasSpaceFor(entry.content(blob));
     }

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -16,8 +17,8 @@ import ringpull.volume.list.ArtifactLayer;
 /**
  * Writes files on several threads. Results are reported in order. Used by one thread.
  *
- * <p>Small files are written in groups. A thread first fills all files of its group, and then syncs and names each. The disk thus
- * gets many writes at once, and a journal commits once for the group.
+ * <p>Small files are written in groups. A thread first fills all files of its group, and then syncs and names them
+ * together. The disk thus gets many writes at once, and a journal commits once for the group.
  */
 final class WriteQueue<T> implements AutoCloseable {
     /** A file up to this size is kept in memory while it waits. */
@@ -25,8 +26,8 @@ final class WriteQueue<T> implements AutoCloseable {
 
     static final int THREADS = 8;
 
-    /** Each file has three descriptors until it is named, and a process may be limited to 1,024. */
-    static final int GROUP_FILES_MAX = 24;
+    /** Each file has two descriptors until it is named, and a process may be limited to 1,024. */
+    static final int GROUP_FILES_MAX = 48;
 
     private static final int GROUPS_MAX = 2 * THREADS;
     private static final int WAITING_MAX = 1_024;
@@ -45,12 +46,14 @@ final class WriteQueue<T> implements AutoCloseable {
         Filled<T> fill() throws InterruptedException;
     }
 
-    /** The second half. It is closed in any case. */
-    interface Filled<T> extends AutoCloseable {
+    /** The second half, which follows when the file has its name. */
+    interface Filled<T> {
         T finish();
 
-        @Override
-        default void close() {}
+        /** Empty if no file waits for its name. */
+        default Optional<PendingFile> file() {
+            return Optional.empty();
+        }
     }
 
     /** @param groupFiles a small file may wait until this many are there */
@@ -106,15 +109,19 @@ final class WriteQueue<T> implements AutoCloseable {
         reportEnded();
     }
 
-    private List<T> run(List<Write<T>> writes) throws InterruptedException {
-        List<Filled<T>> files = new ArrayList<>();
+    /** Runs a group of writes on this thread. */
+    static <T> List<T> run(List<Write<T>> writes) throws InterruptedException {
+        List<Filled<T>> filled = new ArrayList<>();
+        List<PendingFile> files = new ArrayList<>();
         try {
             for (Write<T> write : writes) {
-                files.add(write.fill());
+                filled.add(write.fill());
+                filled.getLast().file().ifPresent(files::add);
             }
-            return files.stream().map(Filled::finish).toList();
+            PendingFile.nameAll(files);
+            return filled.stream().map(Filled::finish).toList();
         } finally {
-            files.forEach(Filled::close);
+            files.forEach(PendingFile::close);
         }
     }
 

@@ -39,6 +39,11 @@ public interface ArtifactSource {
         /** The file in the store, which this user may be unable to read. */
         Optional<Path> stored();
 
+        /** The digest and the size that the download has shown, for a list that lacks them. */
+        default Optional<ContentPart> learned() {
+            return Optional.empty();
+        }
+
         /** False if the bytes bypass the store, so that nobody has verified them yet. */
         default boolean isVerified() {
             return stored().isPresent();

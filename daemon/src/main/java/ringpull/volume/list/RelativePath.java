@@ -30,6 +30,9 @@ public record RelativePath(String text) {
 
     /** @throws IllegalArgumentException if the path is unsafe or too long */
     public static RelativePath parse(String text) {
+        if (isPlain(text)) {
+            return new RelativePath(text);
+        }
         if (text.startsWith("/")) {
             throw new IllegalArgumentException("a name that begins with / leads out of the folder");
         }
@@ -52,6 +55,26 @@ public record RelativePath(String text) {
                     "a name beyond the limit of " + DEPTH_MAX + " levels, or of " + NAME_BYTES_MAX + " bytes for each");
         }
         return new RelativePath(names);
+    }
+
+    /** Recognizes most valid paths without a copy, which counts in a tree of many files. */
+    private static boolean isPlain(String text) {
+        int start = 0;
+        int depth = 0;
+        for (int at = 0; at <= text.length(); at++) {
+            char next = at < text.length() ? text.charAt(at) : '/';
+            if (next == '/') {
+                int length = at - start;
+                boolean mayBeDots = length <= 2 && (length == 0 || text.charAt(start) == '.');
+                if (mayBeDots || length > NAME_BYTES_MAX || ++depth > DEPTH_MAX) {
+                    return false;
+                }
+                start = at + 1;
+            } else if (next < ' ' || next > '~') {
+                return false;
+            }
+        }
+        return text.length() <= BYTES_MAX;
     }
 
     private static void checkCharacters(String name) {

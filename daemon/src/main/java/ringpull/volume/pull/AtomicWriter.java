@@ -1,12 +1,14 @@
 package ringpull.volume.pull;
 
-import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.api.client.CommandFailed;
@@ -26,7 +28,7 @@ public final class AtomicWriter extends FolderWriter {
     /** Whether {@link #copy} is the link's current version, which needs no change. */
     private boolean isCurrent;
 
-    private int succeeded;
+    private final Set<PullTarget> complete = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /** @param keep the number of versions that stay, including the new one */
     public AtomicWriter(Path folder, Listing all, ArtifactCopy.Progress progress, int keep) {
@@ -56,7 +58,16 @@ public final class AtomicWriter extends FolderWriter {
     }
 
     @Override
-    ArtifactCopy openForListed(Path store, ListedEntries files) throws IOException, InterruptedException {
+    void place(ListedFiles files, Path store) throws IOException, InterruptedException {
+        try {
+            var _ = open(files, store).run(files.entries(), files);
+        } finally {
+            complete.addAll(files.complete()); // after a restart of the daemon, only the others are written
+        }
+        commitIfComplete();
+    }
+
+    private ArtifactCopy open(ListedFiles files, Path store) throws IOException, InterruptedException {
         if (copy == null) {
             link().lock(progress::waits);
             // The versions of release 0.5.0 lack the empty folders.
@@ -64,9 +75,10 @@ public final class AtomicWriter extends FolderWriter {
                     AtomicFolder.isReadOnly(folder) && link().find(idOfNames()).isEmpty()
                             ? idWith(new LinksAndFolders(all.others().links(), List.of()))
                             : idOfNames();
-            Optional<ArtifactCopy> current = areAllListed()
-                    ? link().openUnchanged(id, Lists.transform(all.targets(), files::of), store, progress)
-                    : Optional.empty();
+            Optional<ArtifactCopy> current =
+                    files.entries().size() == all.targets().size()
+                            ? link().openUnchanged(id, files.entries(), files, store, progress)
+                            : Optional.empty();
             isCurrent = current.isPresent();
             copy = current.isPresent() ? current.get() : link().stage(idOfNames(), store, progress);
         }
@@ -91,7 +103,8 @@ public final class AtomicWriter extends FolderWriter {
         }
         List<PlacedLayer> placed = pull.writeTo(copy, pull.entries());
         if (isComplete(placed)) {
-            copied(1);
+            complete.add(pull.target());
+            commitIfComplete();
         }
         return Optional.of(placed);
     }
@@ -117,10 +130,8 @@ public final class AtomicWriter extends FolderWriter {
         return Optional.empty();
     }
 
-    @Override
-    void copied(int targets) throws IOException {
-        succeeded += targets;
-        if (succeeded == all.targets().size()) {
+    private void commitIfComplete() throws IOException {
+        if (complete.size() == all.targets().size()) {
             finish(Objects.requireNonNull(copy));
             if (!isCurrent) {
                 all.check().run();

@@ -19,6 +19,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Pools;
+import ringpull.core.manifest.ContentPart;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ImagePullEvent;
@@ -140,7 +141,7 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
                 request(layer).setMayBypassStore(true).build(), event -> listener.accept(withRole(event, layer)));
         startAhead(BATCHES_MAX - 1, layer.part().sizeBytes());
         if (call.await().isPresent()) {
-            return unstored(call);
+            return unstored(call, layer.part());
         }
         try (call) {
             call.checkArrived();
@@ -222,8 +223,13 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     }
 
     /** A blob that the daemon sends in this call. */
-    static Content unstored(PullStream call) {
+    static Content unstored(PullStream call, ContentPart blob) {
         return new Content() {
+            @Override
+            public Optional<ContentPart> learned() {
+                return Optional.of(blob);
+            }
+
             @Override
             public Optional<Path> stored() {
                 return Optional.empty();

@@ -1,63 +1,59 @@
 package ringpull.volume.pull;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
-import ringpull.api.client.PullStream;
 import ringpull.core.limits.Pools;
 import ringpull.v1.ImagePullEvent;
 import ringpull.v1.ResolveRequest;
 
 /**
- * Downloads the files of buckets and shared folders in parallel, as far as the store has space, while the command reports them in order.
+ * Downloads the files of buckets and shared folders in parallel, as far as the store has space, while the command takes them in order.
  * Used by one thread.
  */
 public final class FilesAhead implements AutoCloseable {
-
     /** Until a volume has its turn, it must leave the daemon's queue to others. */
     private static final int QUEUED_MAX = 2;
 
-    private static final int PLACES_OF_LARGE_FILE = Pools.SMALL_FILES_AT_ONCE / Pools.FILES_AT_ONCE;
+    /** Each call takes some places until its last file is taken: a large file two, and a batch one for each file, up to half of them. */
+    private static final int PLACES = Pools.SMALL_FILES_AT_ONCE;
+
+    private static final int PLACES_OF_LARGE_FILE = PLACES / Pools.FILES_AT_ONCE;
 
     private final ControlClient daemon;
     private final List<PullTarget> targets;
     private final long availableBytes;
     private final ResolveRequest options;
-    private final Map<Integer, Download> started = new HashMap<>();
+    private final ObjectBatches batches;
+    private final Map<Integer, DownloadAhead> started = new HashMap<>();
 
-    private final ExecutorService threads = Pools.platform("pull-ahead", Pools.SMALL_FILES_AT_ONCE);
+    /** The places of each call, by the index of its last file. */
+    private final NavigableMap<Integer, Integer> places = new TreeMap<>();
+
+    private final ExecutorService threads = Pools.platform("pull-ahead", PLACES);
+
+    /** The size of the files that are started, skipped or held. */
+    private final AtomicLong usedBytes = new AtomicLong();
+
     private int index = -1;
 
     /** The targets before this one have been started or passed over. */
-    private int considered;
-
-    private Receiver receiver = new Receiver() {};
-
-    /** Takes part in the downloads. */
-    public interface Receiver {
-        /** Whether a file is to be downloaded before its turn. */
-        default boolean needs(PullTarget file) {
-            return true;
-        }
-
-        /** Runs on the download's thread, when the file is in the store. */
-        default void arrived(PullTarget file, PullReport report) throws InterruptedException {}
-    }
+    private int next;
 
     private FilesAhead(ControlClient daemon, List<PullTarget> targets, long availableBytes, ResolveRequest options) {
         this.options = options;
         this.daemon = daemon;
         this.targets = targets;
         this.availableBytes = availableBytes;
+        batches = new ObjectBatches(daemon, options);
     }
 
     /**
@@ -74,18 +70,22 @@ public final class FilesAhead implements AutoCloseable {
         return new FilesAhead(daemon, targets, sizes.size() > 1 ? daemon.availableBytes(neededBytes) : -1, options);
     }
 
-    public void passTo(Receiver next) {
-        receiver = next;
-    }
-
-    /** Whether the current target is being downloaded already. */
-    public boolean hasStarted() {
-        return started.containsKey(index);
-    }
-
-    /** Moves on to the next target. */
+    /** Moves on to the next target. If the current one was not awaited, its space stays taken. */
     public void advance() {
-        index++;
+        started.remove(index++);
+        places.headMap(index).clear();
+    }
+
+    /** Counts the space of a file that was awaited, until the result is run. That may happen on any thread. */
+    Runnable hold(long bytes) {
+        usedBytes.addAndGet(bytes);
+        return () -> usedBytes.addAndGet(-bytes);
+    }
+
+    /** Whether the current target is being downloaded, because the store has space for it beside the held files. */
+    boolean hasSpace() {
+        startMore();
+        return started.containsKey(index);
     }
 
     /**
@@ -94,96 +94,73 @@ public final class FilesAhead implements AutoCloseable {
      */
     public boolean await(Consumer<ImagePullEvent> listener) throws CommandFailed {
         startMore();
-        Download download = started.get(index);
+        DownloadAhead download = started.get(index);
+        if (download == null) {
+            return false;
+        }
         try {
-            return download != null && download.await(listener.andThen(_ -> startMore()));
+            return download.await(listener.andThen(_ -> startMore()));
         } catch (InterruptedException e) {
             throw new CommandFailed(
                     ExitCode.FAILED, "interrupted: run the command again for the files that are missing");
         } finally {
             started.remove(index);
+            usedBytes.addAndGet(-download.target.listedBytes().orElseThrow());
         }
     }
 
     private void startMore() {
-        long freeBytes = availableBytes;
-        boolean mayQueue =
-                options.hasTenantDockerConfig() && started.values().stream().noneMatch(download -> download.hasTurn);
-        int end = Math.min(targets.size(), index + (mayQueue ? QUEUED_MAX : Pools.SMALL_FILES_AT_ONCE));
-        int places = 0;
-        for (int i = index; i < end; i++) {
-            PullTarget next = targets.get(i);
+        next = Math.max(next, index);
+        boolean isVolume = options.hasTenantDockerConfig();
+        int end = isVolume && started.values().stream().noneMatch(DownloadAhead::hasTurn)
+                ? Math.min(targets.size(), index + QUEUED_MAX)
+                : targets.size();
+        while (next < end) {
+            int free = PLACES
+                    - places.values().stream().mapToInt(Integer::intValue).sum();
             // The daemon has no separate queue for the small files of volumes.
-            boolean isSmall = !options.hasTenantDockerConfig()
-                    && next.listed().filter(ListedFile::isSmall).isPresent();
-            places += isSmall ? 1 : PLACES_OF_LARGE_FILE;
-            if (places > Pools.SMALL_FILES_AT_ONCE) {
-                break;
+            boolean isBatch =
+                    !isVolume && ObjectBatches.object(targets.get(next)).isPresent();
+            int count = free == 0 ? 0 : countFitting(isBatch ? ObjectBatches.OBJECTS_MAX : 1);
+            int needed = isBatch ? Math.min(count, PLACES / 2) : PLACES_OF_LARGE_FILE;
+            if (count == 0 || needed > free) {
+                return;
             }
-            if (i < considered && !started.containsKey(i)) {
-                continue;
-            }
-            if (next.listedBytes().isEmpty() || next.listedBytes().get() > freeBytes) {
-                break;
-            }
-            if (i < considered || receiver.needs(next)) {
-                freeBytes -= next.listedBytes().get();
-                started.computeIfAbsent(i, _ -> new Download(next, receiver));
-            }
-            considered = Math.max(considered, i + 1);
+            start(count, isBatch);
+            places.put(next - 1, needed);
         }
+    }
+
+    /** The number of next targets that fit into the store and into one call. */
+    private int countFitting(int countMax) {
+        long freeBytes = availableBytes - usedBytes.get();
+        int count = 0;
+        for (PullTarget target : targets.subList(next, Math.min(targets.size(), next + countMax))) {
+            freeBytes -= target.listedBytes().orElse(0L);
+            if (target.listed().isEmpty()
+                    || freeBytes < 0
+                    || (count > 0 && ObjectBatches.object(target).isEmpty())) {
+                break;
+            }
+            count++;
+        }
+        return count;
+    }
+
+    private void start(int count, boolean isBatch) {
+        List<DownloadAhead> files = targets.subList(next, next + count).stream()
+                .map(DownloadAhead::new)
+                .toList();
+        for (DownloadAhead file : files) {
+            started.put(next++, file);
+            usedBytes.addAndGet(file.target.listedBytes().orElseThrow());
+        }
+        threads.execute(
+                isBatch ? () -> batches.run(files) : () -> files.getFirst().run(daemon, options));
     }
 
     @Override
     public void close() {
         threads.shutdownNow();
-    }
-
-    /** Has a thread of its own, because the daemon may ask for a new URL at any time. */
-    private final class Download {
-        /** Ends with an empty element. */
-        private final BlockingQueue<Optional<ImagePullEvent>> events = new LinkedBlockingQueue<>();
-
-        private volatile boolean arrived;
-        private volatile boolean hasTurn;
-
-        Download(PullTarget target, Receiver receiver) {
-            threads.execute(() -> run(target, receiver));
-        }
-
-        private void run(PullTarget target, Receiver receiver) {
-            List<ImagePullEvent> outcome = new ArrayList<>();
-            Consumer<ImagePullEvent> listener = event -> {
-                if (event.hasTurn()) {
-                    hasTurn = true;
-                    events.add(Optional.of(event));
-                } else if (!event.hasQueued() && event.getBlob().getState() != ImagePullEvent.State.RUNNING) {
-                    outcome.add(event);
-                } else if (events.isEmpty()) {
-                    events.add(Optional.of(event));
-                }
-            };
-            try (PullStream call = target.fetch(daemon, target.resolve(daemon, options, listener), false, listener)) {
-                call.checkArrived();
-                outcome.forEach(event -> events.add(Optional.of(event)));
-                arrived = true;
-                PullReport report = new PullReport();
-                outcome.forEach(report::add);
-                receiver.arrived(target, report);
-            } catch (CommandFailed | InterruptedException e) {
-                // The file is pulled again.
-            } finally {
-                hasTurn = false;
-                events.add(Optional.empty());
-            }
-        }
-
-        boolean await(Consumer<ImagePullEvent> listener) throws InterruptedException {
-            events.removeIf(event -> event.filter(ImagePullEvent::hasQueued).isPresent()); // outdated
-            for (Optional<ImagePullEvent> event = events.take(); event.isPresent(); event = events.take()) {
-                listener.accept(event.get());
-            }
-            return arrived;
-        }
     }
 }

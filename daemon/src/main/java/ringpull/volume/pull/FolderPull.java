@@ -10,6 +10,8 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Reference;
 import ringpull.core.manifest.ContentPart;
 import ringpull.volume.folder.ArtifactCopy;
+import ringpull.volume.folder.EntrySource;
+import ringpull.volume.folder.PackReader;
 import ringpull.volume.folder.PlacedLayer;
 import ringpull.volume.list.ArtifactLayers;
 import ringpull.volume.list.ArtifactSource;
@@ -19,12 +21,7 @@ import ringpull.volume.list.ArtifactSource;
  *
  * @param unstored present if the daemon is about to send a single file in this call
  */
-record FolderPull(
-        PullReport report,
-        Optional<PullStream> unstored,
-        PullTarget target,
-        DaemonLayers layers,
-        Optional<ListedEntries> listed) {
+record FolderPull(PullReport report, Optional<PullStream> unstored, PullTarget target, DaemonLayers layers) {
     /** The {@code ring://} name, without a version. */
     Optional<String> publishedName() {
         return Reference.parse(report.image()) instanceof Reference.Published published
@@ -55,7 +52,7 @@ record FolderPull(
     List<PlacedLayer> writeTo(ArtifactCopy copy, List<ArtifactLayers.Entry> entries)
             throws IOException, InterruptedException {
         if (!report.isSingleFile()) {
-            return copy.run(entries, layers);
+            return copy.run(entries, new PackReader(layers));
         }
         ArtifactSource.Layer file = entries.getFirst().content();
         Digest digest = file.part().digest();
@@ -63,16 +60,12 @@ record FolderPull(
             throw new IOException("the URL has no file name, and the file does not fit into the store: use --sha256");
         }
         try (ArtifactSource.Content content =
-                unstored.map(DaemonLayers::unstored).orElseGet(() -> layers.stored(file))) {
-            PlacedLayer placed = copy.run(
-                    target.listedBytes().isPresent()
-                            ? listed.orElseThrow().of(target, file.part())
-                            : entries.getFirst(),
-                    content);
+                unstored.map(call -> DaemonLayers.unstored(call, file.part())).orElseGet(() -> layers.stored(file))) {
+            List<PlacedLayer> placed = copy.run(entries, EntrySource.of(content));
             if (digest.equals(ContentPart.UNKNOWN_DIGEST)) {
-                report.learned(placed.digest());
+                report.learned(placed.getFirst().digest());
             }
-            return List.of(placed);
+            return placed;
         }
     }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
@@ -15,14 +16,12 @@ import ringpull.api.client.ExitCode;
 import ringpull.api.client.PullStream;
 import ringpull.core.files.FileProblem;
 import ringpull.v1.ImagePullEvent;
-import ringpull.v1.ResolveRequest;
 import ringpull.volume.folder.ArtifactCopy;
 import ringpull.volume.folder.PlacedLayer;
 
 /**
- * Writes all names of one {@code pull --to}. A target arrives in one of three ways: the folder has it already ({@link #reuse}), the
- * command reads it from a share ({@link #copyDirectly}), or the daemon downloads it ({@link #write}). The folder is opened for the first
- * of these, so a refused name leaves none, and it stays open across restarts of the daemon. Used by one thread.
+ * Writes all names of one {@code pull --to}. Each name that the daemon resolves is one list for an {@link ArtifactCopy}, and the files of all
+ * buckets and shares together are another. The folder is opened for the first list, so a refused name leaves none, and it stays open across restarts of the daemon. Used by one thread.
  */
 public abstract sealed class FolderWriter implements AutoCloseable permits AtomicWriter, InPlaceWriter {
     final Path folder;
@@ -32,10 +31,8 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
     /** The folder's version of each published name, before that name was resolved. */
     private final Map<PullTarget, String> versionsBefore = new HashMap<>();
 
-    /** These belong to one connection to the daemon. */
+    /** It belongs to one connection to the daemon. */
     private @Nullable DaemonLayers layers;
-
-    private @Nullable ListedCopies listed;
 
     FolderWriter(Path folder, Listing all, ArtifactCopy.Progress progress) {
         this.folder = folder;
@@ -49,15 +46,12 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
     /** See {@link FolderRecord#version}. */
     abstract Optional<String> version(String name);
 
-    /** Takes the lock before any file is read, so that the ranks of a job share one read whatever the store keeps. */
-    abstract ArtifactCopy openForListed(Path store, ListedEntries files) throws IOException, InterruptedException;
+    /** Writes the files of buckets and shares. */
+    abstract void place(ListedFiles files, Path store) throws IOException, InterruptedException;
 
     /** See {@link #write}. */
     abstract Optional<List<PlacedLayer>> place(ControlClient daemon, FolderPull pull)
             throws IOException, InterruptedException;
-
-    /** Notes that this many more targets are complete. */
-    abstract void copied(int targets) throws IOException;
 
     /** Follows the last target, even if some have failed. */
     public void end() throws CommandFailed {}
@@ -90,29 +84,6 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
                         .isPresent();
     }
 
-    /** Called before the download of a listed file. Returns true if it needs none. */
-    public final boolean reuse(
-            ControlClient daemon,
-            PullTarget file,
-            ResolveRequest request,
-            FilesAhead ahead,
-            Consumer<ImagePullEvent> events)
-            throws CommandFailed {
-        return attempt(() -> {
-            if (listed == null) {
-                if (all.targets().size() == 1 && ListedPath.of(file).isPresent()) {
-                    var _ = file.resolve(daemon, request, _ -> {}); // a refusal must leave no folder
-                }
-                DaemonLayers source = connect(daemon);
-                ListedEntries entries = ListedEntries.ofDaemon(
-                        all.targets(), !request.getDigest().isEmpty());
-                listed = new ListedCopies(all.targets(), entries, openForListed(source.store(), entries), source);
-            }
-            ahead.passTo(listed);
-            return !ahead.hasStarted() && listed.reuse(daemon, file, request, events);
-        });
-    }
-
     /**
      * Downloads the rest of what a pull has begun, and writes it.
      *
@@ -130,14 +101,7 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
         return attempt(() -> {
             DaemonLayers source = connect(daemon);
             source.begin(report, events);
-            Optional<List<PlacedLayer>> placed = place(
-                    daemon,
-                    new FolderPull(
-                            report,
-                            unstored,
-                            target,
-                            source,
-                            Optional.ofNullable(listed).map(ListedCopies::entries)));
+            Optional<List<PlacedLayer>> placed = place(daemon, new FolderPull(report, unstored, target, source));
             if (placed.isEmpty()) {
                 versionsBefore.remove(target);
             } else if (placed.get().stream().anyMatch(layer -> layer.state() == PlacedLayer.State.FAILED)) {
@@ -147,20 +111,28 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
         });
     }
 
-    /** Copies files of a shared file system without the daemon. */
-    public final List<PlacedLayer> copyDirectly(List<PullTarget> files, Path store) throws CommandFailed {
-        return attempt(() -> {
-            ListedEntries entries = ListedEntries.direct(all.targets());
-            List<PlacedLayer> placed = openForListed(store, entries)
-                    .run(files.stream()
-                            .map(file -> Map.entry(
-                                    entries.of(file),
-                                    ListedPath.of(file).orElseThrow().content()))
-                            .toList());
-            if (isComplete(placed)) {
-                copied(files.size());
+    /**
+     * Writes files of buckets and shares.
+     *
+     * @param isDirect selects those that the command reads itself
+     * @param daemon may be empty if that is all of them
+     */
+    public final void write(
+            Optional<ControlClient> daemon,
+            List<PullTarget> files,
+            Predicate<PullTarget> isDirect,
+            ListedProgress listener)
+            throws CommandFailed {
+        var _ = attempt(() -> {
+            if (daemon.isEmpty()) {
+                place(new ListedFiles(files, isDirect, Optional.empty(), listener), Path.of("/dev/null"));
+                return files;
             }
-            return placed;
+            DaemonLayers source = connect(daemon.get());
+            try (ListedDownloads downloads = new ListedDownloads(daemon.get(), source, listener)) {
+                place(new ListedFiles(files, isDirect, Optional.of(downloads), listener), source.store());
+            }
+            return files;
         });
     }
 
@@ -171,10 +143,6 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
         return layers;
     }
 
-    final boolean areAllListed() {
-        return all.targets().stream().allMatch(file -> file.listed().isPresent());
-    }
-
     static boolean isComplete(List<PlacedLayer> placed) {
         return !placed.isEmpty()
                 && placed.stream().noneMatch(layer -> layer.state().isFailure());
@@ -183,7 +151,6 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
     /** Adds the links and the empty folders, and makes the listed files durable. One sync serves all of them. */
     final void finish(ArtifactCopy copy) throws IOException {
         all.others().addTo(copy);
-        copy.unlock();
         copy.sync();
     }
 
@@ -215,7 +182,6 @@ public abstract sealed class FolderWriter implements AutoCloseable permits Atomi
         if (layers != null) {
             layers.close();
             layers = null;
-            listed = null;
         }
     }
 

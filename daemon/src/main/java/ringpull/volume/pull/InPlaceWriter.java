@@ -81,11 +81,8 @@ public final class InPlaceWriter extends FolderWriter {
     }
 
     @Override
-    ArtifactCopy openForListed(Path store, ListedEntries files) throws IOException, InterruptedException {
-        if (copy == null && areAllListed()) {
-            open(store).lockFor(names());
-        }
-        return open(store);
+    void place(ListedFiles files, Path store) throws IOException, InterruptedException {
+        var _ = open(store).run(files.entries(), files);
     }
 
     @Override
@@ -107,9 +104,7 @@ public final class InPlaceWriter extends FolderWriter {
         List<ArtifactLayers.Entry> entries = pull.entries();
         oldWeights.check(Lists.transform(entries, ArtifactLayers.Entry::name));
         List<PlacedLayer> placed = pull.writeTo(into, entries);
-        if (pull.target().listed().isEmpty()) {
-            into.sync();
-        }
+        into.sync();
         return Optional.of(placed);
     }
 
@@ -139,13 +134,6 @@ public final class InPlaceWriter extends FolderWriter {
                 isMixed = true;
             }
         };
-    }
-
-    @Override
-    void copied(int targets) throws CommandFailed {
-        if (targets == all.targets().size()) {
-            end();
-        }
     }
 
     @Override

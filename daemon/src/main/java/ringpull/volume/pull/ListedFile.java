@@ -21,11 +21,6 @@ public sealed interface ListedFile permits ListedObject, ListedPath {
 
     long sizeBytes();
 
-    /** Whether round trips take most of its download, so that more such files run at once. */
-    default boolean isSmall() {
-        return false;
-    }
-
     /** The permissions of its copy, before the umask. */
     int mode();
 

@@ -36,8 +36,8 @@ record ListedObject(BucketObject object) implements ListedFile {
         return object.sizeBytes();
     }
 
-    @Override
-    public boolean isSmall() {
+    /** Whether round trips take most of its download, so that it is part of a batch. */
+    boolean isSmall() {
         return sizeBytes() <= SMALL_BYTES_MAX;
     }
 
@@ -61,25 +61,43 @@ record ListedObject(BucketObject object) implements ListedFile {
     @Override
     public Contents resolve(ControlClient daemon, ResolveRequest.Builder request, Consumer<ImagePullEvent> listener)
             throws CommandFailed {
+        Contents contents = daemon.resolve(describeIn(request).build(), listener);
+        if (contents.hasUrlVersion()) {
+            check(contents.getUrlVersion());
+        }
+        return contents;
+    }
+
+    /** Adds a new link, and what the listing says. */
+    ResolveRequest.Builder describeIn(ResolveRequest.Builder request) throws CommandFailed {
         return BucketLister.send(() -> {
             if (request.getDigest().isEmpty()) {
                 object.digest().ifPresent(digest -> request.setDigest(digest.toString()));
             }
             FileLink link = object.link();
             // A digest identifies the version already.
-            request.setUrl(link.url())
+            return request.setUrl(link.url())
                     .setBearer(link.bearer())
                     .setPrivateUrl(link.isPrivate())
                     .setRenews(true)
                     .setIsSmall(isSmall())
                     .setLacksChecksumFile(object.lacksChecksumFile())
                     .setWantsUrlVersion(request.getDigest().isEmpty());
-            Contents contents = daemon.resolve(request.build(), listener);
-            if (contents.hasUrlVersion()) {
-                Contents.UrlVersion sent = contents.getUrlVersion();
-                object.checkListed(new RemoteFile.Version(sent.getSizeBytes(), sent.getValidator()));
-            }
-            return contents;
+        });
+    }
+
+    Contents.UrlVersion listedVersion() {
+        return Contents.UrlVersion.newBuilder()
+                .setSizeBytes(sizeBytes())
+                .setValidator(object.validator())
+                .build();
+    }
+
+    /** Fails unless the server has sent the listed version. */
+    void check(Contents.UrlVersion sent) throws CommandFailed {
+        var _ = BucketLister.send(() -> {
+            object.checkListed(new RemoteFile.Version(sent.getSizeBytes(), sent.getValidator()));
+            return sent;
         });
     }
 

@@ -1,6 +1,7 @@
 package ringpull.volume.pull;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,23 @@ public final class PullReport {
         } else if (event.hasBlob()) {
             add(event.getBlob());
         }
+    }
+
+    /**
+     * The events for a single file that had no call of its own.
+     *
+     * @param privateFile empty if it is public, or not read from the store
+     */
+    static List<ImagePullEvent> eventsOfFile(ImagePullEvent.Blob blob, String privateFile) {
+        List<ImagePullEvent> events = new ArrayList<>();
+        events.add(ImagePullEvent.newBuilder().setBlob(blob).build());
+        if (!privateFile.isEmpty()) {
+            events.add(ImagePullEvent.newBuilder().setPrivateFile(privateFile).build());
+        }
+        events.add(ImagePullEvent.newBuilder()
+                .setFile(Contents.File.newBuilder().setDigest(blob.getDigest()).setSizeBytes(blob.getSizeBytes()))
+                .build());
+        return events;
     }
 
     /** Only the download tells the digest and the size of a URL's file. */
@@ -115,6 +133,13 @@ public final class PullReport {
     /** Whether the name is that of one file, which has no path of its own. */
     public boolean isSingleFile() {
         return contents.getFilesCount() == 1 && contents.getFiles(0).getPath().isEmpty();
+    }
+
+    /** The blob of such a file. Its digest may be unknown. */
+    ContentPart singleFile() {
+        Contents.File file = contents.getFiles(0);
+        return ContentPart.file(
+                Digest.tryParse(file.getDigest()).orElse(ContentPart.UNKNOWN_DIGEST), file.getSizeBytes());
     }
 
     /** Whether the name resolves to files with paths, as a model does. */

@@ -90,6 +90,11 @@ public final class StoreReader implements AutoCloseable {
             }
 
             @Override
+            public Optional<ContentPart> learned() {
+                return Optional.of(blob);
+            }
+
+            @Override
             public Optional<LentFile> borrow() {
                 return blob.sizeBytes() <= DIRECT_BYTES_MAX
                         ? Optional.empty()

@@ -33,6 +33,9 @@ public final class CopyRecord implements AutoCloseable {
 
     private static final int KEY_CHARS = 32;
 
+    /** A command that is killed may lose the last entries of files up to this size, which are quick to compare. */
+    private static final int DEFERRED_BYTES_MAX = 256 << 10;
+
     private final TargetFolder home;
     private final RecordDirectory directory;
     private final RecordFile entries;
@@ -82,6 +85,11 @@ public final class CopyRecord implements AutoCloseable {
         entries.load();
     }
 
+    /** Shows this command's entries to the others. */
+    public synchronized void flush() {
+        entries.flush();
+    }
+
     /** Opens the file, so it fails unless this user may read it. */
     static Inode inode(Path file) throws IOException {
         try (Descriptor open = Descriptor.openItself(file)) {
@@ -91,7 +99,9 @@ public final class CopyRecord implements AutoCloseable {
 
     /** Whether nothing but the ctime and the permissions differ, as after a new link. */
     public static boolean isUnwritten(FileStatus before, FileStatus after) {
-        return identity(before).equals(identity(after));
+        return before.inode() == after.inode()
+                && before.sizeBytes() == after.sizeBytes()
+                && before.modified().equals(after.modified());
     }
 
     private static String identity(FileStatus file) {
@@ -136,6 +146,9 @@ public final class CopyRecord implements AutoCloseable {
         String entry = file.changed() + " " + digitsAndKey;
         synchronized (this) {
             entries.put(file.inode(), entry);
+            if (file.sizeBytes() > DEFERRED_BYTES_MAX) {
+                entries.flush();
+            }
         }
     }
 
@@ -180,6 +193,7 @@ public final class CopyRecord implements AutoCloseable {
 
     @Override
     public void close() {
+        flush();
         directory.close();
     }
 }

@@ -17,6 +17,7 @@ import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
 import ringpull.host.os.Inode;
 import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.disk.UnnamedFile;
 import ringpull.volume.disk.VerifiedInput;
 import ringpull.volume.list.ArtifactLayer;
 
@@ -71,31 +72,33 @@ public final class FileDigests {
         if (record.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(FileStatus.of(file))
-                .filter(status -> !status.modified().equals(status.changed())
-                        || status.changed().plus(TICK_MAX).isBefore(Instant.now()));
+        return Optional.of(FileStatus.of(file)).filter(FileDigests::isSettled);
+    }
+
+    private static boolean isSettled(FileStatus status) {
+        return !status.modified().equals(status.changed())
+                || status.changed().plus(TICK_MAX).isBefore(Instant.now());
     }
 
     /** Whether a path is a regular file with the bytes of a blob. */
     public boolean matches(Path file, ContentPart blob) throws IOException {
-        return matching(file, blob).isPresent();
+        Optional<Inode> inode = Inode.at(file);
+        return inode.isPresent() && matches(file, inode.get(), blob);
     }
 
-    private Optional<Inode> matching(Path file, ContentPart blob) throws IOException {
-        Optional<Inode> inode = regular(file).filter(found -> found.status().sizeBytes() == blob.sizeBytes());
-        return inode.isPresent()
-                        && identify(file, inode.get(), blob.digest()).digest.equals(blob.digest())
-                ? inode
-                : Optional.empty();
+    private boolean matches(Path file, Inode inode, ContentPart blob) throws IOException {
+        return inode.status().isRegular()
+                && inode.status().sizeBytes() == blob.sizeBytes()
+                && identify(file, inode, blob.digest()).digest.equals(blob.digest());
     }
 
-    /** If a file {@link #matches} a layer, makes it durable, records it, and returns its mtime. */
-    public Optional<Instant> keepIfSame(Path file, ArtifactLayer layer) throws IOException {
-        Optional<Inode> inode = matching(file, layer.part());
-        if (inode.isPresent()) {
-            keep(file, inode.get(), layer);
+    /** If a file {@link #matches} a layer, makes it durable, records it, and returns true. */
+    public boolean keepIfSame(Path file, Inode inode, ArtifactLayer layer) throws IOException {
+        boolean isSame = matches(file, inode, layer.part());
+        if (isSame) {
+            keep(file, inode, layer);
         }
-        return inode.map(found -> found.status().modified());
+        return isSame;
     }
 
     /** The digest of a file that is recorded as a copy of this version, and that this user may read. */
@@ -170,6 +173,20 @@ public final class FileDigests {
         record.ifPresent(copies -> copies.add(file, version(layer, digest), digest));
     }
 
+    /** Records a file that this command has written and named, unless it has changed since it had this status. */
+    public void addWritten(UnnamedFile file, String name, FileStatus complete, ArtifactLayer layer, Digest digest) {
+        try {
+            if (record.isPresent()) {
+                FileStatus named = file.status(name);
+                if (CopyRecord.isUnwritten(complete, named) && isSettled(named)) {
+                    add(named, layer, digest);
+                }
+            }
+        } catch (IOException e) {
+            // The next pull compares it.
+        }
+    }
+
     /** See {@link CopyRecord#relink}. */
     public void relink(Path file, CopyRecord.Relinking step) throws IOException {
         if (record.isPresent()) {
@@ -182,6 +199,11 @@ public final class FileDigests {
     /** Reads what other commands have recorded. */
     public void reload() {
         record.ifPresent(CopyRecord::load);
+    }
+
+    /** Shows other commands what this one has recorded. */
+    public void flush() {
+        record.ifPresent(CopyRecord::flush);
     }
 
     public void clear() {

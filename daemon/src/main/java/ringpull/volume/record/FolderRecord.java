@@ -3,10 +3,12 @@ package ringpull.volume.record;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Splitter;
-import com.google.common.collect.Iterables;
-import java.io.ByteArrayInputStream;
+import java.io.BufferedReader;
+import java.io.BufferedWriter;
 import java.io.IOException;
+import java.io.Writer;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -23,6 +25,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.host.os.Descriptor;
+import ringpull.volume.disk.RecordAccess;
 import ringpull.volume.disk.TargetFolder;
 import ringpull.volume.disk.UnnamedFile;
 import ringpull.volume.list.Bookkeeping;
@@ -52,6 +55,7 @@ public final class FolderRecord {
     private static final String LIST = "files";
     private static final long LIST_BYTES_MAX = 400L << 20;
 
+    private static final int FILE_MODE = 0666;
     private static final int DEPTH_MAX = 30;
     private static final int ATTRIBUTE_BYTES_MAX = 128;
 
@@ -129,24 +133,52 @@ public final class FolderRecord {
         }
     }
 
-    public Set<Written> files() throws IOException {
-        Set<Written> files = new HashSet<>();
-        for (String entry : Iterables.concat(entries(), listed())) {
-            Matcher parts = FILE.matcher(entry);
-            try {
-                if (parts.matches()) {
-                    String path = new String(Base64.getUrlDecoder().decode(parts.group(2)), UTF_8);
-                    files.add(new Written(path, Digest.parse("sha256:" + parts.group(1))));
+    /** Returns the files that the record lists. A path has several entries if an update was interrupted. */
+    public List<Written> files() throws IOException {
+        List<Written> files = new ArrayList<>();
+        entries().forEach(entry -> parse(entry).ifPresent(files::add));
+        Optional<Path> list = list();
+        if (list.isPresent()) {
+            if (Files.size(list.get()) > LIST_BYTES_MAX) {
+                throw new IOException(target.displayPath().resolve(state() + "/" + LIST) + " is too large: remove it");
+            }
+            try (BufferedReader lines = Files.newBufferedReader(list.get(), StandardCharsets.ISO_8859_1)) {
+                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                    parse(line).ifPresent(files::add);
                 }
-            } catch (IllegalArgumentException e) {
-                // Ringpull did not write this entry.
             }
         }
         return files;
     }
 
+    private static Optional<Written> parse(String entry) {
+        Matcher parts = FILE.matcher(entry);
+        try {
+            return parts.matches()
+                    ? Optional.of(new Written(
+                            new String(Base64.getUrlDecoder().decode(parts.group(2)), UTF_8),
+                            Digest.parse("sha256:" + parts.group(1))))
+                    : Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.empty(); // Ringpull did not write this entry.
+        }
+    }
+
+    /** Closes the record to the users who cannot read this file of the folder. */
+    public void restrictTo(Path file) throws IOException {
+        if (target.isFolder(state())) {
+            try (Descriptor directory = target.enter(state())) {
+                RecordAccess.restrict(directory, file);
+            }
+        }
+    }
+
     /** Called before the first change, with the files that are there and those that will be written. Durable when it returns. */
-    public void begin(Set<Written> files, boolean isPacked) throws IOException {
+    public void begin(Iterable<Written> files, boolean isPacked) throws IOException {
+        try (Descriptor top = target.enter(RelativePath.TOP);
+                UnnamedFile newFile = UnnamedFile.in(top, FILE_MODE)) {
+            restrictTo(newFile.path()); // the record may be older than this command's umask
+        }
         Set<String> entries = put(files, isPacked || list().isPresent());
         target.sync(); // once the record has a version, the files of release 0.2.0 are not looked up again
         entries.add(INCOMPLETE);
@@ -155,7 +187,7 @@ public final class FolderRecord {
     }
 
     /** Called after the last change. The files, and then the version, are durable when it returns. */
-    public void complete(Set<Written> files, Digest root, boolean isPacked) throws IOException {
+    public void complete(Iterable<Written> files, Digest root, boolean isPacked) throws IOException {
         Set<String> entries = put(files, isPacked);
         target.sync();
         Optional<Path> outdated = isPacked ? Optional.empty() : list();
@@ -169,24 +201,25 @@ public final class FolderRecord {
     }
 
     /** Records the files, and returns the directories that this needs. */
-    private Set<String> put(Set<Written> files, boolean asList) throws IOException {
-        Set<String> entries = entries(files);
+    private Set<String> put(Iterable<Written> files, boolean asList) throws IOException {
+        Set<String> entries = new HashSet<>();
         if (!asList) {
+            files.forEach(file -> entries.add(entry(file)));
             add(entries);
             return entries;
         }
-        if (!entries.equals(listed())) {
-            byte[] lines = String.join("\n", entries).getBytes(UTF_8);
-            target.sync(); // a file must be gone before its entry is
-            try (Descriptor folder = target.enter(state());
-                    UnnamedFile file = UnnamedFile.in(folder, 0644)) {
-                file.write(new ByteArrayInputStream(lines), lines.length, _ -> {});
-                file.openToAll();
-                target.checkLock();
-                file.replace(LIST);
+        target.sync(); // a file must be gone before its entry is
+        try (Descriptor folder = target.enter(state());
+                UnnamedFile list = UnnamedFile.in(folder, FILE_MODE)) {
+            Writer lines = new BufferedWriter(Channels.newWriter(list.channel(), UTF_8));
+            for (Written file : files) {
+                lines.append(entry(file)).append('\n');
             }
+            lines.flush();
+            target.checkLock();
+            list.replace(LIST);
         }
-        return new HashSet<>();
+        return entries;
     }
 
     private RelativePath state() {
@@ -198,21 +231,9 @@ public final class FolderRecord {
                 .filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS));
     }
 
-    private Set<String> listed() throws IOException {
-        Optional<Path> list = list();
-        if (list.isPresent() && Files.size(list.get()) > LIST_BYTES_MAX) {
-            throw new IOException(target.displayPath().resolve(state() + "/" + LIST) + " is too large: remove it");
-        }
-        return list.isEmpty() ? Set.of() : new HashSet<>(Files.readAllLines(list.get(), StandardCharsets.ISO_8859_1));
-    }
-
-    private static Set<String> entries(Set<Written> files) {
-        Set<String> entries = new HashSet<>();
-        for (Written file : files) {
-            entries.add(file.digest.hex() + "."
-                    + Base64.getUrlEncoder().withoutPadding().encodeToString(file.path.getBytes(UTF_8)));
-        }
-        return entries;
+    private static String entry(Written file) {
+        return file.digest.hex() + "."
+                + Base64.getUrlEncoder().withoutPadding().encodeToString(file.path.getBytes(UTF_8));
     }
 
     private Set<String> entries() throws IOException {
@@ -243,6 +264,7 @@ public final class FolderRecord {
                 try (Descriptor above = target.enter(path.parent())) {
                     Files.createDirectory(above.path().resolve(path.name()));
                 }
+                target.syncEmptyFolderLater(path);
             }
         }
     }

@@ -26,9 +26,12 @@ final class RecordFile {
     /** The file is rewritten when it has this many outdated lines more than current ones. */
     private static final int SLACK_LINES = 1_000;
 
+    private static final int UNWRITTEN_CHARS_MAX = 16 << 10;
+
     private final Path file;
     private final int entriesMax;
     private final SequencedMap<Long, String> entries = new LinkedHashMap<>();
+    private final StringBuilder unwritten = new StringBuilder();
     private long readBytes;
     private long readInode;
     private int lines;
@@ -40,6 +43,7 @@ final class RecordFile {
 
     /** Reads the lines that were added since the last call. */
     void load() {
+        flush();
 
         try (FileChannel channel = FileChannel.open(file)) {
             long inode = (long) Files.getAttribute(file, "unix:ino");
@@ -106,10 +110,20 @@ final class RecordFile {
     /** The line break comes first, so that a line that was cut spoils no other. */
     private void append(String line) {
         apply(line);
-        try {
-            Files.writeString(file, "\n" + line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            // The next pull compares the file.
+        if (unwritten.append('\n').append(line).length() > UNWRITTEN_CHARS_MAX) {
+            flush();
         }
+    }
+
+    /** Shows the changes to other commands. */
+    void flush() {
+        try {
+            if (!unwritten.isEmpty()) {
+                Files.writeString(file, unwritten, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            }
+        } catch (IOException e) {
+            // The next pull compares the files.
+        }
+        unwritten.setLength(0);
     }
 }

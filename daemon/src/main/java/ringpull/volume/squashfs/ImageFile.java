@@ -35,11 +35,8 @@ final class ImageFile implements Tables.Output, AutoCloseable {
     private long allowedBytes;
 
     private ImageFile(
-            Path path,
-            Descriptor folder,
-            UnnamedFile file,
-            BooleanSupplier isTooOpen,
-            SquashfsImage.Progress progress) {
+            Path path, Descriptor folder, UnnamedFile file, BooleanSupplier isTooOpen, SquashfsImage.Progress progress)
+            throws IOException {
         this.path = path;
         this.folder = folder;
         this.file = file;
