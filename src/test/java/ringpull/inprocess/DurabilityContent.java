@@ -98,7 +98,7 @@ final class DurabilityContent {
         for (Map.Entry<String, KnownBlob> file : version.files().entrySet()) {
             Path path = folder.resolve(file.getKey());
             Files.createDirectories(path.getParent());
-            Files.write(path, file.getValue().bytes());
+            Files.setLastModifiedTime(Files.write(path, file.getValue().bytes()), SmallFileTree.TIME);
         }
         return folder;
     }

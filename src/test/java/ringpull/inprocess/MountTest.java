@@ -171,6 +171,8 @@ class MountTest extends MountFixture {
         Path tree = temp.resolve("tree");
         SmallFileTree.write(tree, "lib/module.py", "source");
         SmallFileTree.write(tree, "lib/same.py", "source");
+        SmallFileTree.write(tree, "lib/empty.py", "");
+        SmallFileTree.writePackage(tree, 0, "first", 70);
         Files.setLastModifiedTime(tree.resolve("lib/same.py"), FileTime.fromMillis(5_000));
         Files.createSymbolicLink(tree.resolve("lib64"), Path.of("lib"));
         Files.createSymbolicLink(tree.resolve("driver"), Path.of("/nowhere/libcuda.so"));
@@ -182,6 +184,7 @@ class MountTest extends MountFixture {
         mount(node, 0, "ring://env", "one");
 
         assertThat(SmallFileTree.describe(temp.resolve("one"))).containsAllEntriesOf(small);
+        assertThat(canRead(BOB, temp.resolve("one/lib64/p0/m0.py"))).isTrue();
         assertThat(inode(temp.resolve("one/data"))).isEqualTo(inode(node.storedFile(Digest.of(data))));
         unmount(node, 0, "one");
         assertThat(leftOver(node)).isEmpty();

@@ -403,6 +403,7 @@ class PublishedModelsTest extends HubRingFixture {
         Files.createSymbolicLink(folder.resolve("latest"), Path.of("step"));
         Files.createSymbolicLink(folder.resolve("model.gguf"), Path.of("latest/weights"));
         Files.createSymbolicLink(folder.resolve("alias"), Path.of(".git"));
+        Files.createSymbolicLink(folder.resolve("settings"), Path.of(".git/config"));
         node.ringpull("add", folder.toString(), "--name", MODEL, "--all-files");
 
         node.ringpull("pull", "hf://" + MODEL, "--include", "*.gguf", "--to", temp + "/to");

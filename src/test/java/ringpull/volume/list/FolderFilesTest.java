@@ -105,12 +105,16 @@ class FolderFilesTest {
     @ValueSource(strings = {"../outside", "../outside/file", "TEMP/outside", "TEMP/outside/file"})
     void aLinkThatLeavesTheTreeNeedsADecision(String text) throws IOException {
         String target = text.replace("TEMP", temp.toString());
-        files("own", "../outside/file");
+        files("own.gguf", "../outside/file");
         link("link", target);
 
         assertThatThrownBy(() -> list(TreeRules.DEFAULT)).hasMessageContaining("link -> " + target);
+        assertThat(list(outer(OuterLinks.KEEP)).notes())
+                .singleElement()
+                .asString()
+                .contains("loaders will refuse");
         assertThat(list(outer(OuterLinks.KEEP)).links()).isEqualTo(Map.of("link", target));
-        assertThat(names(outer(OuterLinks.KEEP))).containsExactly("own");
+        assertThat(names(outer(OuterLinks.KEEP))).containsExactly("own.gguf");
         assertThat(names(outer(OuterLinks.FOLLOW))).contains(text.endsWith("file") ? "link" : "link/file");
         assertThat(list(without("link")).links()).isEmpty();
     }
@@ -144,8 +148,21 @@ class FolderFilesTest {
         Files.createSymbolicLink(top.resolve("../../blobs/3"), Path.of("../../../token"));
         link("other", "../../blobs/3");
         assertThatThrownBy(() -> list(TreeRules.DEFAULT)).hasMessageContaining("links lead out");
+        link("all", "../../blobs");
+        assertThatThrownBy(() -> list(without("other"))).hasMessageContaining("all -> ../../blobs");
         link("lost", "../../blobs/4");
         assertThatThrownBy(() -> list(without("other"))).hasMessageContaining("lost is a broken link");
+    }
+
+    @Test
+    void aWholeCacheKeepsItsLinksAndNeedsNoOption() throws IOException {
+        String commit = "0".repeat(40);
+        files("repository/refs/main", "repository/blobs/" + commit, "repository/trees/" + commit + ".json");
+        mode(top.resolve("repository/blobs/" + commit), 0600);
+        mode(top.resolve("repository/trees/" + commit + ".json"), 0600);
+        link("repository/snapshots/c/config.json", "../../blobs/" + commit);
+
+        assertThat(list(TreeRules.DEFAULT).links()).hasSize(1);
     }
 
     @ParameterizedTest
@@ -174,7 +191,8 @@ class FolderFilesTest {
         "755, a=644 x.safetensors=600,",
         "755, a=600 b=600,",
         "755, a=666 b=444 c=755,",
-        "700, a=600 b=600 c=755,"
+        "700, a=600 d/b=644 d=700,",
+        "700, a=644 d/b=644 d/c=644 d=700, d/ (mode 700)"
     })
     void whatIsMorePrivateThanTheRestIsRefused(String topMode, String modes, @Nullable String refused)
             throws IOException {
@@ -210,9 +228,17 @@ class FolderFilesTest {
 
     @Test
     void theFoldersOfGitAndOfTheHubsClientAreLeftOut() throws IOException {
-        files(".git/config", ".git/annex/1", ".gitattributes", "sub/.git", ".cache/huggingface/a.lock", "sub/a");
-        link("annexed", ".git/annex/1");
+        files(
+                ".git/config",
+                ".git/annex/objects/1",
+                ".gitattributes",
+                "sub/.git",
+                ".cache/huggingface/a.lock",
+                "sub/a");
+        link("annexed", ".git/annex/objects/1");
         link("alias", ".git");
+        link("cfg", ".git/config");
+        link("cache", top + "/.cache");
 
         FolderFiles found = list(TreeRules.DEFAULT);
 
@@ -220,7 +246,9 @@ class FolderFilesTest {
         assertThat(found.links()).isEmpty();
         assertThat(found.emptyFolders()).isEmpty();
         assertThat(found.notes())
-                .containsExactly("left out .cache/huggingface, .git, alias, sub/.git, which only --all-files adds");
-        assertThat(names(ALL_FILES)).hasSize(6);
+                .containsExactly(
+                        "left out .cache/huggingface, .git, alias, cache/huggingface, cfg and 1 more, which only"
+                                + " --all-files adds");
+        assertThat(names(ALL_FILES)).hasSize(7);
     }
 }

@@ -224,7 +224,7 @@ public final class PublishedModels {
             }
         }
         ListedLinks links =
-                new ListedLinks(files.keySet(), contents.archives(), contents.links(), ToolFolders::contains);
+                new ListedLinks(files.keySet(), contents.archives(), contents.links(), ToolFolders::hidesTarget);
         if (links.problem().isPresent()) {
             throw notAModel(name, links.problem().get());
         }

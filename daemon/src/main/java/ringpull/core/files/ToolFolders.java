@@ -6,7 +6,16 @@ import java.util.regex.Pattern;
 public final class ToolFolders {
     private static final Pattern PATH = Pattern.compile("(?:^|/)(?:\\.git|\\.cache/huggingface)(?:/|$)");
 
+    /** git-annex, git-lfs and the hub's cache keep the user's own files here, and others link to them. */
+    private static final Pattern CONTENT =
+            Pattern.compile("(?:^|/)(?:\\.git/(?:annex|lfs)/objects|\\.cache/huggingface/hub)/");
+
     private ToolFolders() {}
+
+    /** Whether a link to this path must be left out like the path itself. */
+    public static boolean hidesTarget(String path) {
+        return contains(path) && !CONTENT.matcher(path).find();
+    }
 
     /** Whether a relative path is {@code .git} or {@code .cache/huggingface} at any depth, or leads through one. */
     public static boolean contains(String path) {

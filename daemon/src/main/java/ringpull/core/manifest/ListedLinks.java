@@ -42,7 +42,7 @@ public final class ListedLinks {
      * Follows all links.
      *
      * @param links the targets, by the links' paths
-     * @param isHidden the entries that are left out, also where a link leads to their folder
+     * @param isHidden the entries that are left out, also where a link leads to them
      */
     public ListedLinks(
             Set<String> files, Collection<String> emptyFolders, Map<String, String> links, Predicate<String> isHidden) {
@@ -76,10 +76,10 @@ public final class ListedLinks {
             Optional<String> target = links.containsKey(entry) ? resolve(entry) : Optional.of(entry);
             if (target.isEmpty()) {
                 report("its link " + entry + " has no target in it");
-            } else if (files.contains(target.get())) {
-                reached.put(path, target.get());
-            } else {
+            } else if (!files.contains(target.get())) {
                 enter(path, entry, target.get());
+            } else if (!isHidden.test(target.get())) {
+                reached.put(path, target.get());
             }
         }
     }

@@ -45,6 +45,11 @@ public final class ArtifactLinks implements AutoCloseable {
     /** A tree without packs may be a data set, which would take twice its size. */
     private static final long TIMED_BYTES_MAX = 1L << 20;
 
+    /** Each unpacked folder costs a sync and two calls to the daemon, so such files are copied in runs. */
+    private static final int RUN_FILES_MEAN = 61;
+
+    private static final int RUN_FILES_MAX = 256;
+
     private final TargetFolder target;
     private final ArtifactSource source;
     private final Originals originals;
@@ -177,14 +182,17 @@ public final class ArtifactLinks implements AutoCloseable {
         return sizeBytes;
     }
 
-    /** Adds the files of layers that have passed {@link #check}. The files of a pack are unpacked together. */
+    /** Adds the files of layers that have passed {@link #check}. The files of a pack are unpacked together, and so are runs of small files with times. */
     public void add(List<Entry> entries) throws IOException, InterruptedException {
         boolean isPacked =
                 entries.stream().anyMatch(entry -> entry.layer().packOffset().isPresent());
         long timedBytesMax = isPacked ? PACKED_TIMED_BYTES_MAX : TIMED_BYTES_MAX;
         for (int start = 0, end = 1; start < entries.size(); start = end++) {
             while (end < entries.size()
-                    && isInSamePack(entries.get(start).layer(), entries.get(end).layer())) {
+                    && (isPacked
+                            ? isInSamePack(
+                                    entries.get(start).layer(), entries.get(end).layer())
+                            : end - start < RUN_FILES_MAX && continuesRun(entries.get(end - 1), entries.get(end)))) {
                 end++;
             }
             try {
@@ -199,6 +207,22 @@ public final class ArtifactLinks implements AutoCloseable {
         return first.packOffset().isPresent()
                 && other.packOffset().isPresent()
                 && first.blobs().equals(other.blobs());
+    }
+
+    /** A run ends at a file that its name chooses, so that the mounts of two versions share most runs. */
+    private static boolean continuesRun(Entry previous, Entry next) {
+        return isSmallAddedFile(previous)
+                && isSmallAddedFile(next)
+                && next.name().hashCode() % RUN_FILES_MEAN != 0;
+    }
+
+    /** A registry's blob may be private, and is then only unpacked under its own grant. */
+    private static boolean isSmallAddedFile(Entry entry) {
+        ArtifactLayer layer = entry.layer();
+        return entry.repository().known().isEmpty()
+                && layer.form() == ArtifactLayer.Form.FILE
+                && layer.original().modified().isPresent()
+                && layer.part().sizeBytes() <= TIMED_BYTES_MAX;
     }
 
     private void addTogether(List<Entry> entries, long timedBytesMax) throws IOException, InterruptedException {
@@ -285,7 +309,8 @@ public final class ArtifactLinks implements AutoCloseable {
                     "its files exceed " + Quantities.bytes(limitBytes) + ": a mount may unpack " + EXPANSION_MAX
                             + " times the size of its layers, plus 64 MiB. Use pull --to instead",
                     reservation);
-            List<PlacedLayer> placed = entries.getFirst().layer().packOffset().isPresent()
+            List<PlacedLayer> placed = entries.size() > 1
+                            || entries.getFirst().layer().packOffset().isPresent()
                     ? writePack(entries, into)
                     : List.of(write(entries.getFirst(), into));
             unpackableBytes -= into.spentBytes();

@@ -118,6 +118,7 @@ public final class ArtifactLayers {
                 case ManifestJson.Parsed.Index index -> {
                     for (ManifestJson.Child child : index.manifests()) {
                         if (child.mediaType().equals(ManifestJson.LINKED_PAGE_TYPE)
+                                && !isBase
                                 && artifact.repository().known().isEmpty()) {
                             linkedPages.add(child.digest());
                         }

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,6 +32,7 @@ public final class FolderFiles {
     private final TreeRules rules;
     private final TreeWalk found;
     private final Map<String, File> byPath = new LinkedHashMap<>();
+    private final Optional<String> linkProblem;
     private final boolean isPacked;
     private final boolean isModel;
     private final boolean keepsTimes;
@@ -98,9 +100,9 @@ public final class FolderFiles {
         this.rules = rules;
         found = TreeWalk.of(source, rules);
         found.files.forEach(file -> byPath.put(file.name, file));
-        new ListedLinks(byPath.keySet(), found.emptyFolders, found.links, _ -> false)
-                .reached()
-                .forEach((path, name) -> byPath.put(path, byPath.get(name)));
+        ListedLinks listed = new ListedLinks(byPath.keySet(), found.emptyFolders, found.links, _ -> false);
+        linkProblem = listed.problem();
+        listed.reached().forEach((path, name) -> byPath.put(path, byPath.get(name)));
         isPacked = byPath.values().stream().filter(File::isSmall).count() > Pack.TREE_FILES;
         isModel = !isPacked && hasWeightsAtTop();
         keepsTimes = !isModel && Files.isDirectory(source);
@@ -162,8 +164,7 @@ public final class FolderFiles {
     }
 
     private void checkPrivateFiles() throws IOException {
-        Inode top = Inode.behind(source).orElseThrow(() -> new Changed(source, "vanished"));
-        SortedSet<String> closed = found.privacy.find(top.status());
+        SortedSet<String> closed = found.privacy.find();
         if (!closed.isEmpty() && !rules.takesAllFiles()) {
             throw new IOException("copies and mounts of " + source
                     + " would open what is more private than the rest of it: " + TreeRules.some(closed)
@@ -220,6 +221,9 @@ public final class FolderFiles {
         }
         if (!found.dangling.isEmpty()) {
             notes.add("kept links that have no target here: " + describe(found.dangling));
+        }
+        if (isModel && linkProblem.isPresent()) {
+            notes.add("loaders will refuse this model, because " + linkProblem.get());
         }
         return notes;
     }

@@ -86,15 +86,19 @@ final class TreeLinks {
     }
 
     /** The hub's client links a snapshot to its repository's blobs, and those may link to the blobs that its cache shares. */
-    private static boolean isHubBlob(Path link, Path target) throws IOException {
-        for (Path above = folderOf(link); above != null; above = above.getParent()) {
+    private boolean isHubBlob(Path link, Path target) throws IOException {
+        Path folder = folderOf(link);
+        if (!folder.startsWith(top) || Files.isDirectory(target)) {
+            return false;
+        }
+        for (Path above = folder; above != null; above = above.getParent()) {
             Path repository = above.resolveSibling("");
-            boolean isInCache = HUB_REPOSITORY
-                    .matcher(String.valueOf(repository.getFileName()))
-                    .matches();
             if (above.endsWith("snapshots")
+                    && HUB_REPOSITORY
+                            .matcher(String.valueOf(repository.getFileName()))
+                            .matches()
                     && (target.startsWith(repository.resolve("blobs"))
-                            || (isInCache && target.startsWith(repository.resolveSibling("blobs"))))) {
+                            || target.startsWith(repository.resolveSibling("blobs")))) {
                 return true;
             }
         }

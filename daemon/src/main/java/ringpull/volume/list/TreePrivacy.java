@@ -1,12 +1,12 @@
 package ringpull.volume.list;
 
-import java.util.HashMap;
-import java.util.Map;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import ringpull.host.os.FileStatus;
 
 /**
@@ -18,14 +18,13 @@ final class TreePrivacy {
     static final Gate OPEN = new Gate(Readers.ALL, "", 0);
 
     /** These programs write mode 0600 whatever the umask is: safetensors, and the hub's client in its cache. */
-    private static final Pattern CLOSED_BY_ACCIDENT =
-            Pattern.compile(".*\\.safetensors|(?:.*/)?blobs/(?:\\w\\w/)?[0-9a-f]{40,64}");
+    private static final Pattern CLOSED_BY_ACCIDENT = Pattern.compile(
+            ".*\\.safetensors|(?:.*/)?blobs/(?:\\w\\w/)?[0-9a-f]{40,64}|(?:.*/)?trees/[0-9a-f]{40}\\.json");
 
     private static final int READ = 04;
     private static final int ENTER = 01;
 
-    /** The number of files behind each gate. */
-    private final Map<Gate, Integer> files = new HashMap<>();
+    private final Set<Gate> gates = new HashSet<>();
 
     enum Readers {
         OWNER,
@@ -58,32 +57,17 @@ final class TreePrivacy {
             gate = above;
         }
         if (status.sizeBytes() > 0) {
-            files.merge(gate, 1, Integer::sum);
+            gates.add(gate);
         }
     }
 
-    /**
-     * Returns their names with their modes. The measure is the most open file. But a tree that was made under a strict umask is closed at its
-     * top and in most of its files, and the few open ones then set no measure.
-     */
-    SortedSet<String> find(FileStatus top) {
-        Readers ofTop = Readers.of(top.mode(), ENTER);
-        long all = atLeast(Readers.OWNER);
-        Readers measure = Stream.of(Readers.ALL, Readers.GROUP)
-                .filter(readers ->
-                        atLeast(readers) > 0 && (ofTop.compareTo(readers) >= 0 || 2 * atLeast(readers) >= all))
-                .findFirst()
-                .orElse(Readers.OWNER);
-        return files.keySet().stream()
-                .filter(gate -> gate.readers.compareTo(measure) < 0)
+    /** Returns their names with their modes. The measure is the most open file. */
+    SortedSet<String> find() {
+        Readers most =
+                gates.stream().map(Gate::readers).max(Comparator.naturalOrder()).orElse(Readers.OWNER);
+        return gates.stream()
+                .filter(gate -> gate.readers.compareTo(most) < 0)
                 .map(gate -> gate.name + " (mode " + Integer.toOctalString(gate.mode) + ")")
                 .collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    private long atLeast(Readers readers) {
-        return files.entrySet().stream()
-                .filter(entry -> entry.getKey().readers.compareTo(readers) >= 0)
-                .mapToLong(Map.Entry::getValue)
-                .sum();
     }
 }

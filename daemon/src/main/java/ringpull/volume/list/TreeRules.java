@@ -27,6 +27,10 @@ public record TreeRules(PathFilter filter, OuterLinks outerLinks, boolean takesA
         return !takesAllFiles && ToolFolders.contains(path);
     }
 
+    boolean omitsLinkTo(String path) {
+        return !takesAllFiles && ToolFolders.hidesTarget(path);
+    }
+
     /** Names the first few entries for a message. */
     static String some(Collection<String> names) {
         return names.stream().limit(NAMED_MAX).collect(Collectors.joining(", "))

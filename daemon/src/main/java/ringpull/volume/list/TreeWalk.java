@@ -152,7 +152,7 @@ final class TreeWalk {
         if (!(isFolder ? filter.maySelectBelow(name) : filter.selects(name))) {
             return true;
         }
-        if (rules.omits(name)) {
+        if (rules.omits(name) || (isFolder && isOmittedUnderOtherName(at))) {
             omitted.add(name);
         } else if (isLink) {
             visitLink(path, name, above);
@@ -162,6 +162,12 @@ final class TreeWalk {
             privacy.add(name, add(path, name, at), above, false);
         }
         return true;
+    }
+
+    /** A link may have given {@code .cache} another name. */
+    private boolean isOmittedUnderOtherName(Path at) throws IOException {
+        return at.endsWith("huggingface")
+                && rules.omits(at.resolveSibling("").toRealPath().getFileName() + "/" + at.getFileName());
     }
 
     private void visitLink(Path path, String name, Gate above) throws IOException {
@@ -201,9 +207,7 @@ final class TreeWalk {
                 .orElseThrow(() -> new IOException(
                         path + " is a broken link: the hub's cache lacks its file. Download it again, or exclude it"));
         boolean isHubBlob = link.kind() == TreeLinks.Kind.INTO_HUB_CACHE;
-        if (!isHubBlob
-                && Files.isDirectory(real)
-                && rules.omits(top.relativize(real).toString())) {
+        if (!isHubBlob && rules.omitsLinkTo(top.relativize(real).toString())) {
             omitted.add(name);
             return;
         }
@@ -229,7 +233,7 @@ final class TreeWalk {
     }
 
     private void follow(Path at, Path path, String name, Gate above, boolean isHubBlob) throws IOException {
-        if (Files.isDirectory(at, LinkOption.NOFOLLOW_LINKS)) {
+        if (!isHubBlob && Files.isDirectory(at, LinkOption.NOFOLLOW_LINKS)) {
             walk(at, name, above);
         } else {
             privacy.add(name, add(path, name, at), above, isHubBlob);
