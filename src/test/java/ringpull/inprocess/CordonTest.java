@@ -118,7 +118,7 @@ class CordonTest extends LocalRingFixture {
         add(b, "both", "--pin");
         String own = add(a, "own", "--pin");
         add(staying, "own", "--pin");
-        add(a, "version", "--name", "policy");
+        add(a, "version", "--name", "policy", "--copies=1");
         KnownBlob cached = ring.blob(LocalRing.MIB);
         a.pull(cached);
         a.awaitIdle();

@@ -248,7 +248,8 @@ class DrainTest extends LocalRingFixture {
         KnownBlob list = KnownBlob.blob(
                 Files.readAllBytes(leaving.storedFile(Digest.tryParse(root).orElseThrow())));
         ring.awaitHolder(leaving, list);
-        ring.awaitHolder(second, second.pull(list));
+        second.ringpull("pull", root, "--include", "large");
+        ring.awaitHolder(second, list);
         KnownBlob config = KnownBlob.blob(new byte[] {'{', '}'});
         ring.awaitHolder(leaving, config);
         ring.awaitHolder(first, first.pull(config));

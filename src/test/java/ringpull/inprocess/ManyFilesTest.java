@@ -74,7 +74,7 @@ class ManyFilesTest extends LocalRingFixture {
         }
 
         String root = nodes.getFirst()
-                .ringpull("add", from.toString(), "--name", "set", "--json")
+                .ringpull("add", from.toString(), "--name", "set", "--copies=1", "--json")
                 .json()
                 .path("root")
                 .asText();
@@ -134,7 +134,7 @@ class ManyFilesTest extends LocalRingFixture {
         Path from = files("from", 1);
         Files.createFile(from.resolve("empty"));
         Files.createDirectory(from.resolve("folder"));
-        nodes.getFirst().ringpull("add", from.toString(), "--name", "set");
+        nodes.getFirst().ringpull("add", from.toString(), "--name", "set", "--copies=1");
         nodes.getFirst().ringpull("drain");
         nodes.getFirst().stop();
 
@@ -190,10 +190,10 @@ class ManyFilesTest extends LocalRingFixture {
     }
 
     @Test
-    void olderVersionsGiveWayAtTheLimitOnBlobs() throws Exception {
+    void aLowerKeepMakesRoomAtTheLimitOnBlobs() throws Exception {
         LocalNode node = withFewBlobs();
         for (int i = 0; i < 4; i++) {
-            node.ringpull("add", files("v" + i + "-", 40).toString(), "--name", "set");
+            node.ringpull("add", files("v" + i + "-", 40).toString(), "--name", "set", "--keep", i < 2 ? "3" : "1");
         }
 
         node.ringpull("pull", "ring://set", "--to", temp.resolve("to").toString());

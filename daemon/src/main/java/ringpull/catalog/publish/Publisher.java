@@ -93,7 +93,7 @@ public final class Publisher {
         }
         VersionSpace space = new VersionSpace(store);
         long neededBytes = listing.map(space::neededBytes).orElse(request.getSizeBytes());
-        if (!space.fits(neededBytes)) {
+        if (!space.fits(neededBytes, site.versions().of(name))) {
             move.lowerKeep(census, ThreadLocalRandom.current().nextInt(JITTER_MAX));
             space.check(
                     listing.isPresent()

@@ -25,9 +25,11 @@ import ringpull.v1.PublishRequest;
 record VersionSpace(FileBlobStore store) {
     private static final int SAMPLE_BYTES_MAX = 64;
 
-    boolean fits(long bytes) {
+    /** @param kept the new version probably has about as many files as these */
+    boolean fits(long bytes, List<Pins.Pin> kept) {
+        long blobs = store.blobLimit().available();
         try (PinOwner space = store.pinOwner()) {
-            return bytes == 0 || bytes <= space.availableBytes();
+            return bytes == 0 || (bytes <= space.availableBytes() && kept.stream().allMatch(pin -> pin.content().parts().size() <= blobs));
         }
     }
 
