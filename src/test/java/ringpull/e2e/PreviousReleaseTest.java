@@ -211,6 +211,50 @@ class PreviousReleaseTest extends ClusterFixture {
                 .contains("0.10.0-or-later");
     }
 
+    @Test
+    void aPublishedNameKeepsItsCopiesThroughAnUpdateNodeByNode() throws IOException, InterruptedException {
+        NodeProcess trainer = lastRelease.start(cluster, config("n1", "127.0.0.1"));
+        NodeConfig second = config("n2", "127.0.0.1").joining(trainer.control());
+        NodeProcess holder = lastRelease.start(cluster, second);
+        Cluster.awaitAllEligible(List.of(trainer, holder));
+        Path weights = temp.resolve("weights");
+        for (int step = 0; step < 2; step++) {
+            lastRelease.ringpull(
+                    trainer,
+                    "add",
+                    Files.writeString(weights, "step " + step).toString(),
+                    "--name",
+                    "m",
+                    "--keep",
+                    "4",
+                    "--copies",
+                    "2");
+        }
+        holder.stop();
+        NodeProcess updated = cluster.start(second);
+        Cluster.awaitAllEligible(List.of(trainer, updated));
+
+        lastRelease.ringpull(
+                trainer, "add", Files.writeString(weights, "step 2").toString(), "--name", "m", "--copies", "2");
+        Ran added = Ran.against(
+                updated.socket(),
+                "add",
+                "--json",
+                Files.writeString(weights, "step 3").toString(),
+                "--name",
+                "m");
+
+        assertThat(added.exitCode()).as("%s", added).isZero();
+        assertThat(added.json().path("copies")).hasSize(2);
+        for (NodeProcess node : List.of(trainer, updated)) {
+            assertThat(Ran.against(node.socket(), "ls", "--json").json().findValues("pinned_by"))
+                    .hasSize(4)
+                    .allMatch(owners -> owners.toString().contains("publisher"));
+        }
+        lastRelease.ringpull(trainer, "pull", "ring://m", "--to", temp + "/to");
+        assertThat(temp.resolve("to/weights")).hasContent("step 3");
+    }
+
     /** No registry has these blobs, so they can only come from the other node. */
     @Test
     void blobsPassBothWaysInARingWithTheLastRelease() throws IOException, InterruptedException {

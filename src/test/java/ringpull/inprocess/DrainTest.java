@@ -20,12 +20,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
 import ringpull.Slow;
+import ringpull.api.client.ControlClient;
 import ringpull.api.control.TestImages;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.demo.NodeConfig;
 import ringpull.origin.hub.ModelHub;
 import ringpull.transport.Await;
+import ringpull.v1.ResolveRequest;
 
 /** {@code ringpull drain} and {@code ringpull resume}. */
 @Slow
@@ -248,7 +250,10 @@ class DrainTest extends LocalRingFixture {
         KnownBlob list = KnownBlob.blob(
                 Files.readAllBytes(leaving.storedFile(Digest.tryParse(root).orElseThrow())));
         ring.awaitHolder(leaving, list);
-        second.ringpull("pull", root, "--include", "large");
+        try (ControlClient client = ControlClient.open(second.socket())) {
+            var _ = client.resolve(
+                    ResolveRequest.newBuilder().setName(root).build(), _ -> {}); // downloads only the list
+        }
         ring.awaitHolder(second, list);
         KnownBlob config = KnownBlob.blob(new byte[] {'{', '}'});
         ring.awaitHolder(leaving, config);

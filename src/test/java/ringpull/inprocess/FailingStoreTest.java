@@ -223,7 +223,7 @@ class FailingStoreTest extends MountFixture {
         startOnFuse();
         Path model = Files.createDirectories(temp.resolve("published"));
         Files.write(model.resolve("shard.safetensors"), SHARD);
-        peer.ringpull("add", model.toString(), "--name", "acme/policy");
+        peer.ringpull("add", model.toString(), "--name", "acme/policy", "--copies=1");
         node.awaitHolder(peer.name(), Digest.of(SHARD));
 
         fail(new Fault("create", EROFS, 0));

@@ -3,6 +3,7 @@ package ringpull.inprocess;
 import static org.assertj.core.api.Assertions.assertThat;
 import static ringpull.inprocess.NamesTest.APP;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +50,10 @@ final class History {
 
     private List<Row> before = List.of();
     private Predicate<Row> mayChange = _ -> false;
+
+    /** Whether the step may release every copy of a published version, also on a node that refuses the command. */
+    private boolean mayWithdraw;
+
     private int outageSteps;
 
     private interface Step {
@@ -93,6 +98,7 @@ final class History {
             Random random = new Random(seeds.nextLong());
             log.add("step " + number);
             mayChange = _ -> false;
+            mayWithdraw = false;
             pick(weighted, random).run(pick(site.nodes, random), random);
             site.nodes.forEach(LocalNode::evict); // or its timer could run during the next step
             checkPins();
@@ -142,11 +148,39 @@ final class History {
         boolean isPinned = before.stream()
                 .anyMatch(row -> target.selects(row)
                         && !row.owners().isEmpty()
-                        && (isPublished
-                                ? row.version()
-                                        .equals(site.versions.get(PUBLISHED).getLast())
-                                : target.version.isPresent() || keepsName(row)));
+                        && (isPublished ? isCurrent(row.version()) : target.version.isPresent() || keepsName(row)));
         return isPinned || (!isPublished && outageSteps == 0) ? Optional.of(target) : Optional.empty();
+    }
+
+    /** The versions of the published name that were not removed everywhere. */
+    private Stream<JsonNode> listed() {
+        return site.nodes
+                .getFirst()
+                .run("ls", "--json", PUBLISHED)
+                .json()
+                .path("versions")
+                .valueStream();
+    }
+
+    private boolean isCurrent(String version) {
+        return site.versions.get(PUBLISHED).getLast().equals(version)
+                && listed().anyMatch(one -> one.path("version").asText().equals(version));
+    }
+
+    /** The published versions of which this node has a copy, and the others too few. */
+    private Set<String> needed(LocalNode node) {
+        return listed().filter(one -> one.path("wanted_copies").asInt() > 0)
+                .filter(one ->
+                        one.path("copies").asInt() <= one.path("wanted_copies").asInt())
+                .map(one -> one.path("version").asText())
+                .filter(version -> before.stream()
+                        .anyMatch(row ->
+                                row.node().equals(node.name()) && row.version().equals(version) && isCopy(row)))
+                .collect(Collectors.toSet());
+    }
+
+    private static boolean isCopy(Row row) {
+        return row.owners().contains("publisher");
     }
 
     private boolean keepsName(Row row) {
@@ -223,12 +257,12 @@ final class History {
                 && (target.selects(row)
                         || (target.name.startsWith(APP) && row.name().equals(APP + "@" + target.version.orElse(""))))
                 && (choice != 0 || added.contains(row.version()));
-        boolean isCurrent = choice == 1
-                && target.version
-                        .filter(version ->
-                                site.versions.get(PUBLISHED).getLast().equals(version))
-                        .isPresent();
-        Predicate<Row> isRefused = row -> removes && !isForced && (isCurrent || row.hasExplicitPin());
+        boolean isCurrent =
+                choice == 1 && target.version.filter(this::isCurrent).isPresent();
+        Set<String> needed = choice == 1 && !isEverywhere && !isForced ? needed(node) : Set.of();
+        Predicate<Row> isRefused =
+                row -> removes && !isForced && (isCurrent || row.hasExplicitPin() || needed.contains(row.version()));
+        mayWithdraw = choice == 1 && isEverywhere;
 
         Ran ran = command(
                 node,
@@ -238,11 +272,16 @@ final class History {
                 target.typed);
 
         mayChange = isSelected.and(isRefused.negate());
-        boolean isFound = before.stream()
-                .anyMatch(isSelected.and(row -> removes || !row.owners().isEmpty()));
-        assertThat(ran.exitCode()).isEqualTo(before.stream().anyMatch(isSelected.and(isRefused)) ? 1 : isFound ? 0 : 5);
-        assertThat(site.rows())
-                .noneMatch(mayChange.and(row -> removes || !row.owners().isEmpty()));
+        Predicate<Row> goes = row -> removes
+                || (needed.contains(row.version())
+                        ? row.owners().contains("operator")
+                        : !row.owners().isEmpty());
+        boolean isFound = before.stream().anyMatch(isSelected.and(goes));
+        boolean isKept = !isFound && before.stream().anyMatch(isSelected.and(row -> needed.contains(row.version())));
+        int exitCode = isKept || before.stream().anyMatch(isSelected.and(isRefused)) ? 1 : isFound ? 0 : 5;
+        // A name also gives up the versions that no node has any more.
+        assertThat(ran.exitCode()).isIn(exitCode, exitCode == 5 && mayWithdraw ? 0 : exitCode);
+        assertThat(site.rows()).noneMatch(mayChange.and(goes));
         assertThat(before)
                 .as("other names keep their blobs")
                 .filteredOn(row -> row.isComplete() && !mayChange.test(row) && !overfull.contains(row.node()))
@@ -446,11 +485,17 @@ final class History {
             command(node, "resume");
             site.ring.awaitSettled();
         }
+        site.ring.awaitIdle(); // the drain may have started a repair
     }
 
     private void checkPins() {
         List<Row> after = site.rows();
-        assertThat(pins(after)).as("the pins that this step must not change").isEqualTo(pins(before));
+        assertThat(pins(after, "operator"))
+                .as("the pins that this step must not change")
+                .isEqualTo(pins(before, "operator"));
+        assertThat(pins(after, "publisher"))
+                .as("the copies of the current version")
+                .containsAll(mayWithdraw ? Set.of() : pins(before, "publisher"));
         assertThat(after)
                 .as("pinned content is on disk")
                 .filteredOn(row -> !row.owners().isEmpty())
@@ -463,10 +508,11 @@ final class History {
     }
 
     /** A node releases its copy of an earlier published version in the background. */
-    private Set<String> pins(List<Row> rows) {
+    private Set<String> pins(List<Row> rows, String ofOwner) {
         return rows.stream()
                 .filter(mayChange.negate())
                 .flatMap(row -> row.owners().stream()
+                        .filter(ofOwner::equals)
                         .filter(owner -> owner.equals("operator")
                                 || site.versions.get(PUBLISHED).reversed().indexOf(row.version()) == 0)
                         .map(owner -> String.join(" ", row.node(), row.name(), row.version(), owner)))
@@ -474,6 +520,7 @@ final class History {
     }
 
     private void removeAll() throws IOException, InterruptedException {
+        command(site.nodes.getFirst(), "unpin", "--everywhere", PUBLISHED);
         for (LocalNode node : site.nodes) {
             List<String> names = NamesTest.names(node).stream().distinct().toList();
             if (!names.isEmpty()) {

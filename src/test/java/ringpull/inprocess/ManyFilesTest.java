@@ -134,7 +134,7 @@ class ManyFilesTest extends LocalRingFixture {
         Path from = files("from", 1);
         Files.createFile(from.resolve("empty"));
         Files.createDirectory(from.resolve("folder"));
-        nodes.getFirst().ringpull("add", from.toString(), "--name", "set", "--copies=1");
+        nodes.getFirst().ringpull("add", from.toString(), "--name", "set");
         nodes.getFirst().ringpull("drain");
         nodes.getFirst().stop();
 
@@ -149,7 +149,7 @@ class ManyFilesTest extends LocalRingFixture {
     void smallFilesComeInBatchesAndAMissingOneFailsAlone() throws Exception {
         List<LocalNode> nodes = ring.grow(2);
         Path from = files("from", 300);
-        nodes.getFirst().ringpull("add", from.toString(), "--name", "set");
+        nodes.getFirst().ringpull("add", from.toString(), "--name", "set", "--copies=1");
         Digest last = Digest.of(Files.readAllBytes(from.resolve("f99")));
         nodes.getLast().awaitHolder(nodes.getFirst().name(), last);
         Files.delete(nodes.getFirst().storedFile(Digest.of(Files.readAllBytes(from.resolve("f7")))));

@@ -132,6 +132,22 @@ class NameCopiesTest extends LocalRingFixture {
     }
 
     @Test
+    void aNodeThatHasOnlyServedALoaderRestoresALostVersion() throws Exception {
+        List<LocalNode> nodes = grow(3);
+        LocalNode server = nodes.getFirst();
+        String root = publish(nodes.getLast(), 1, "--copies", "1");
+        assertThat(server.send("GET", FILE.formatted("main")).statusCode()).isEqualTo(200);
+        server.awaitIdle();
+        assertThat(server.ringpull("ls", NAME).out()).doesNotContain("incomplete");
+
+        nodes.getLast().kill();
+        awaitProblem(server, "no live node has a copy", true);
+        forget(server, nodes.getLast());
+
+        Await.until("the new copy", () -> holders(root).size() == 1);
+    }
+
+    @Test
     void aDefaultCopyLeavesRoomAndIsAddedWhenALargerNodeJoins() throws Exception {
         ring.useTimeouts(TIMEOUTS.with(Wait.NAME_ABSENCE, Duration.ofSeconds(2)));
         LocalNode trainer = grow(1).getFirst();

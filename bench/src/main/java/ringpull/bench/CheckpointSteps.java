@@ -133,8 +133,8 @@ final class CheckpointSteps {
         long[] ticks = Measure.cpuTicks();
         double cpuBefore = cpuSeconds();
         long start = System.nanoTime();
-        double addSeconds =
-                run.seconds(command(nodes.getFirst(), "add", String.valueOf(file.getParent()), "--name", name));
+        double addSeconds = run.seconds(
+                command(nodes.getFirst(), "add", String.valueOf(file.getParent()), "--name", name, "--copies=1"));
         for (int i = 0; i < pulls.size(); i++) {
             if (!pulls.get(i).waitFor(PULL_MAX) || pulls.get(i).exitValue() != 0) {
                 throw new IOException("a pull has failed: "

@@ -29,7 +29,10 @@ record VersionSpace(FileBlobStore store) {
     boolean fits(long bytes, List<Pins.Pin> kept) {
         long blobs = store.blobLimit().available();
         try (PinOwner space = store.pinOwner()) {
-            return bytes == 0 || (bytes <= space.availableBytes() && kept.stream().allMatch(pin -> pin.content().parts().size() <= blobs));
+            return bytes == 0
+                    || (bytes <= space.availableBytes()
+                            && kept.stream()
+                                    .allMatch(pin -> pin.content().parts().size() <= blobs));
         }
     }
 

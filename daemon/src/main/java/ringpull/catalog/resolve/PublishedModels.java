@@ -30,6 +30,7 @@ import ringpull.core.files.ToolFolders;
 import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ListedLinks;
+import ringpull.core.manifest.ManifestJson;
 import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubQuestion;
 import ringpull.origin.hub.HubRepository;
@@ -195,6 +196,13 @@ public final class PublishedModels {
         Map<Digest, byte[]> bytes = new HashMap<>();
         for (ContentPart manifest : manifests) {
             bytes.put(manifest.digest(), services.pulls().manifest(manifest.digest(), Source.RING_ONLY));
+        }
+        for (ContentPart config : image.parts().stream()
+                .filter(part -> part.role() == ContentPart.Role.CONFIG)
+                .distinct()
+                .toList()) {
+            // No loader asks for it, but without it this node's copy would count as incomplete.
+            var _ = services.pulls().document(config.digest(), ManifestJson.BYTES_MAX);
         }
         ManifestContents contents;
         try {

@@ -54,6 +54,9 @@ import ringpull.v1.VersionsReply;
             "An image is unpacked if containerd has the snapshots that --unpack or [prefetch] unpack asked for. If"
                     + " a pinned one is not unpacked, ringpull status says why.",
             "",
+            "For a ring:// name, COPIES counts the nodes that pin a version for the name, and says how many should. A"
+                    + " surplus copy is released after ten minutes. NODES also counts the nodes that only cache it.",
+            "",
             "TAG IN OUTAGE says until when, in UTC, an image's tag resolves to this version if its registry goes down."
                     + " Some node must also have its layers. Nodes use each other's records, so add --everywhere to see"
                     + " the latest. A private image never resolves without its registry.",
@@ -80,7 +83,8 @@ import ringpull.v1.VersionsReply;
                 + " (the first 8, with --everywhere), lacking and unpinned (host lists), mount_points (not with"
                 + " --everywhere), outage (pinned, recorded or none; empty unless it is an image's tag), outage_until,"
                 + " signature (this node's last verdict; empty without a policy, and always empty with --everywhere)],"
-                + " versions [name, version, current, published, publisher] (only for ring://), "
+                + " versions [name, version, current, published, publisher, pod, copies, wanted_copies] (only for"
+                + " ring://), "
                     + NodesOption.MISSED_KEYS,
             "",
             "Keys with --mounts: total, selected, missed, mounts [node, mount_point, name, version, pod_uid, volume,"

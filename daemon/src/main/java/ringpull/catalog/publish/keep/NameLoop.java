@@ -297,7 +297,8 @@ public final class NameLoop {
                                                 lastRepair(shortage).flatMap(last -> last.result.failure()).stream())
                                         .findFirst()
                                         .map(why -> "restoring them has failed, and is tried again: " + why)
-                                        .orElse("the ring restores them if another node can take them")));
+                                        .orElse("the ring replaces them ten minutes after their node has gone,"
+                                                + " or at once after ringpull members --forget")));
             }
         });
         return problems;
