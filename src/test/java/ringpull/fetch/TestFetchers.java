@@ -5,7 +5,7 @@ import java.time.InstantSource;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.metrics.Meters;
@@ -32,7 +32,7 @@ public final class TestFetchers {
 
     /** The services of a node that is not in any swarm. */
     public static SwarmServices alone(BlobStore store) {
-        TestSwarmClient client = new TestSwarmClient(HomeAnswers.NONE, false) {
+        TestSwarmClient client = new TestSwarmClient(new SilentHome(), false) {
             @Override
             public boolean isPresent() {
                 return false;

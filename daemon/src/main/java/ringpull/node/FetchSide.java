@@ -188,9 +188,8 @@ final class FetchSide {
         parts.add("wrong handoffs", wrongHandoffs);
         tags = tags(config);
         blobs = new PublicBlobs(fetcher, store, origin, access, registries::isConfigured, clock, node.timeouts());
-        var home = new LocalHomeAnswers(
-                tags, fetcher, smallBlobs, store, meters, members.limiters.upload(), node.timeouts());
-        members.answer(new PublicHomeAnswers(home, blobs), blobs::isWithheld, node.reputation());
+        var home = new LocalHomeAnswers(fetcher, smallBlobs, store, meters, members.limiters.upload(), node.timeouts());
+        members.answer(tags, new PublicHomeAnswers(home, blobs), blobs::isWithheld, node.reputation());
         PinRecords.start(store, records, HubRecords::pinnedVersions);
         PinnedNames pins = new PinnedNames(
                 records, access, store, fetcher::isHeld, config.mirror().tagStaleLimit(), clock);
@@ -201,7 +200,8 @@ final class FetchSide {
                 origin, tags.records(), root -> members.ring.holders(root).size() + 1);
         hub = hub(models, hubAccess, pins);
         published = parts.add("published names", new PublishSide(node, members, this));
-        pulls = new ContentPulls(published.and(images), blobs, journal, privateImages::name, node.timeouts());
+        pulls = new ContentPulls(
+                images, name -> published.names().resolve(name), blobs, journal, privateImages::name, node.timeouts());
         signatures = signatures();
 
         FirstRead firstRead = new FirstRead(fetcher, store, privateNames, journal);

@@ -18,7 +18,9 @@ import ringpull.cluster.blame.ChunkStatements;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.ReputationFilter;
 import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.HomeBlobs;
 import ringpull.cluster.home.HomeClient;
+import ringpull.cluster.home.HomeNames;
 import ringpull.cluster.home.HomeService;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.peer.BatchService;
@@ -294,14 +296,15 @@ final class MemberSide implements Place {
     }
 
     /** Starts serving blobs, taking part in swarms, and answering as the home of tags and blobs. */
-    void answer(HomeAnswers answers, Predicate<Digest> isWithheld, Reputation reputation) {
+    void answer(HomeNames names, HomeBlobs blobs, Predicate<Digest> isWithheld, Reputation reputation) {
         guarded.withhold(isWithheld);
         control.add(new HomeService(
                 config.ring().cluster(),
                 swarm,
                 homes,
                 new ReputationFilter(statements, reputation, System::nanoTime),
-                answers,
+                names,
+                blobs,
                 System::nanoTime));
         reputation.onQuarantine(swarm::quarantined);
         homes.trustOnly(member -> !reputation.isQuarantined(member));

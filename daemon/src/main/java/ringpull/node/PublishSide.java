@@ -98,27 +98,6 @@ final class PublishSide implements Abbreviations.PublishedVersions, AutoCloseabl
         return names().isRemoved(name, root);
     }
 
-    /** Resolves published names as well as these tags. */
-    Tags and(Tags tags) {
-        return new Tags() {
-            @Override
-            public TagOutcome resolve(ImageName name) throws InterruptedException {
-                return name.isPublished() ? names().resolve(name) : tags.resolve(name);
-            }
-
-            @Override
-            public TagOutcome resolve(ImageName name, Asker asker) throws InterruptedException {
-                return name.isPublished() ? names().resolve(name) : tags.resolve(name, asker);
-            }
-
-            @Override
-            public Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root)
-                    throws InterruptedException {
-                return tags.refusal(manifest, root);
-            }
-        };
-    }
-
     /** Does not create the components. */
     private List<Problem> problems() {
         PublishedNames created = names;

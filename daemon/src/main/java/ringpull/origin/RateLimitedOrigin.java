@@ -10,18 +10,12 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 
 /** An origin whose streams share one bandwidth limit. */
-public class RateLimitedOrigin implements Origin {
-    private final Origin origin;
+public class RateLimitedOrigin extends ForwardingOrigin {
     private final RateLimiter limiter;
 
     public RateLimitedOrigin(Origin origin, RateLimiter limiter) {
-        this.origin = origin;
+        super(origin);
         this.limiter = limiter;
-    }
-
-    @Override
-    public TagAnswer resolve(Source source, String tag) throws OriginException, InterruptedException {
-        return origin.resolve(source, tag);
     }
 
     @Override
@@ -34,37 +28,6 @@ public class RateLimitedOrigin implements Origin {
     public OriginStream openRun(Source source, Digest digest, ByteRange run)
             throws OriginException, InterruptedException {
         return new LimitedStream(origin.openRun(source, digest, run));
-    }
-
-    @Override
-    public void probe(Source source, ContentKind kind, Digest digest) throws OriginException, InterruptedException {
-        origin.probe(source, kind, digest);
-    }
-
-    @Override
-    public boolean isReachable(Source source) throws InterruptedException {
-        return origin.isReachable(source);
-    }
-
-    @Override
-    public void logInAhead(Source source, ContentKind kind, Digest digest)
-            throws OriginException, InterruptedException {
-        origin.logInAhead(source, kind, digest);
-    }
-
-    @Override
-    public void expect(Digest digest, long sizeBytes) {
-        origin.expect(digest, sizeBytes);
-    }
-
-    @Override
-    public boolean markSuspect(Source source, Digest digest) {
-        return origin.markSuspect(source, digest);
-    }
-
-    @Override
-    public void close() {
-        origin.close();
     }
 
     private final class LimitedStream extends ForwardingStream {

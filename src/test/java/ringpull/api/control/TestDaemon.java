@@ -116,7 +116,7 @@ public final class TestDaemon implements AutoCloseable {
         tags = LocalTags.of(origin, store.tags(), Duration.ofHours(1), InstantSource.system());
         fetcher = TestFetchers.of(
                 store, Sources.of(ring, transport, origin), journal, new Meters(new SimpleMeterRegistry()));
-        pulls = new ContentPulls(tags, fetcher, journal, Grant::digest, Timeouts.STRETCHED);
+        pulls = new ContentPulls(tags, tags::resolve, fetcher, journal, Grant::digest, Timeouts.STRETCHED);
 
         verifier = new Verifier(store, new Damage(store, fetcher, journal), new Meters(new SimpleMeterRegistry()));
         names = NameRecorder.start(store, InstantSource.system());

@@ -35,7 +35,22 @@ public final class ScriptedTags implements Tags {
     }
 
     @Override
-    public TagOutcome resolve(ImageName tag) throws InterruptedException {
+    public Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root) {
+        return Optional.empty();
+    }
+
+    @Override
+    public boolean hasRecord(ImageName name) {
+        return false;
+    }
+
+    @Override
+    public TagOutcome despiteLimit(ImageName name, TagOutcome.Unresolved limit) {
+        return limit;
+    }
+
+    @Override
+    public TagOutcome resolve(ImageName tag, Asker asker) throws InterruptedException {
         asked.add(tag);
         Source source = sources.get(tag.toString());
         if (source != null) {

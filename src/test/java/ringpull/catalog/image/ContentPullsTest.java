@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import ringpull.api.control.TestImages;
 import ringpull.api.control.TestImages.Entry;
+import ringpull.api.mirror.ScriptedTags;
 import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
@@ -71,7 +72,9 @@ class ContentPullsTest {
     private Tags.TagOutcome tag = new Tags.TagOutcome.Unresolved(Reason.NOT_FOUND, "no such tag");
 
     private ContentPulls images() {
-        return new ContentPulls(name -> tag, shelf, journal, Grant::digest, TestClock.showing(nanos));
+        ScriptedTags tags = new ScriptedTags();
+        tags.put(NAME.toString(), () -> tag);
+        return new ContentPulls(tags, _ -> tag, shelf, journal, Grant::digest, TestClock.showing(nanos));
     }
 
     private Digest root(byte[] bytes) throws IOException {

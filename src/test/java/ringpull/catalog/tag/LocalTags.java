@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.records.RecordPeers;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.ImageName;
@@ -44,14 +45,25 @@ public final class LocalTags implements Tags, AutoCloseable {
 
     public static RepositoryAccess access(TagRecords records, InstantSource clock) {
         return new RepositoryAccess(
-                new Verdicts(records, HomeAnswers.NONE, () -> false, _ -> new HomeAnswers.Reader("", ""), clock),
+                new Verdicts(records, new SilentHome(), () -> false, _ -> new HomeAnswers.Reader("", ""), clock),
                 _ -> {},
                 Timeouts.STRETCHED);
     }
 
     @Override
-    public TagOutcome resolve(ImageName name) throws InterruptedException {
-        return images.resolve(name);
+    public Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root)
+            throws InterruptedException {
+        return images.refusal(manifest, root);
+    }
+
+    @Override
+    public boolean hasRecord(ImageName name) throws InterruptedException {
+        return images.hasRecord(name);
+    }
+
+    @Override
+    public TagOutcome despiteLimit(ImageName name, TagOutcome.Unresolved limit) throws InterruptedException {
+        return images.despiteLimit(name, limit);
     }
 
     @Override

@@ -105,7 +105,7 @@ class WithdrawnTagsTest {
             recorded = new RecordedTags(access, imported::contains, _ -> false, Duration.ofDays(1), true);
             tags = new LocalTags(registry, recorded, Timeouts.STRETCHED);
             open.addAll(List.of(ring, swarm, tags, homes));
-            HomeService service = new HomeService("test", swarm, homes, this, this, System::nanoTime);
+            HomeService service = new HomeService("test", swarm, homes, this, this, this, System::nanoTime);
             port.add(() -> ServerInterceptors.intercept(service, this));
         }
 

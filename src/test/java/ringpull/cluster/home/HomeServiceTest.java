@@ -54,11 +54,11 @@ class HomeServiceTest {
     }
 
     /** Asks a ring's only member. */
-    private static void ask(HomeAnswers answers, Questions questions) throws IOException, InterruptedException {
+    private static void ask(SilentHome answers, Questions questions) throws IOException, InterruptedException {
         ask(answers, (_, home) -> questions.ask(home));
     }
 
-    private static void ask(HomeAnswers answers, BiConsumer<HomeService, SwarmGrpc.SwarmBlockingStub> questions)
+    private static void ask(SilentHome answers, BiConsumer<HomeService, SwarmGrpc.SwarmBlockingStub> questions)
             throws IOException, InterruptedException {
         InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         ControlPort port = ControlPort.bind(anywhere, Optional.empty());
@@ -71,6 +71,7 @@ class HomeServiceTest {
                     swarm,
                     new HomeClient(ring, swarm, "test", System::nanoTime),
                     new AcceptsAll(),
+                    answers,
                     answers,
                     System::nanoTime);
             port.add(service);
@@ -194,7 +195,7 @@ class HomeServiceTest {
         final CountDownLatch end = new CountDownLatch(1);
 
         @Override
-        public Optional<Inline> substitute(Digest digest, ContentKind kind, Source source) throws InterruptedException {
+        public Optional<Inline> small(Digest digest, ContentKind kind, Source source) throws InterruptedException {
             if (kind == ContentKind.BLOB) {
                 end.await();
             }

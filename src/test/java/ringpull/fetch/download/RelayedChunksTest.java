@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.cluster.ring.Ladders;
 import ringpull.cluster.ring.Member;
@@ -50,7 +50,7 @@ class RelayedChunksTest extends FetchFixture {
 
     private final CompletableFuture<Void> relayed = new CompletableFuture<>();
 
-    private final TestSwarmClient swarm = new TestSwarmClient(HomeAnswers.NONE, false) {
+    private final TestSwarmClient swarm = new TestSwarmClient(new SilentHome(), false) {
         @Override
         public Optional<Member> member(MemberId id) {
             return Optional.of(RELAY);

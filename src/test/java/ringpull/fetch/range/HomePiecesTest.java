@@ -50,7 +50,8 @@ class HomePiecesTest {
                 true);
         BlobTrace trace =
                 new BlobTrace(digest, new Journal(InstantSource.system()), new Meters(new SimpleMeterRegistry()));
-        return new HomePieces(home, RateLimiter.NONE).read(new RangeCache(), wanted, new Run(RANGE, false), trace);
+        return new HomePieces(Optional.of(home), RateLimiter.NONE)
+                .read(new RangeCache(), wanted, new Run(RANGE, false), trace);
     }
 
     @Test

@@ -24,7 +24,7 @@ import ringpull.catalog.tag.GatedOrigin;
 import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.HomeBlobs;
 import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.peer.GuardedSource;
 import ringpull.core.blob.ByteRange;
@@ -202,22 +202,22 @@ class WithdrawnBlobsTest extends FetchFixture {
         GuardedSource holder = new GuardedSource(store::open, Timeouts.STRETCHED);
         holder.withhold(blobs::isWithheld);
         Digest inMemory = Digest.of(new byte[1]);
-        HomeAnswers home = new PublicHomeAnswers(
+        HomeBlobs home = new PublicHomeAnswers(
                 new SilentHome() {
                     @Override
                     public Optional<Inline> manifest(Digest asked, Source repository) {
-                        return small(asked, repository);
+                        return small(asked, ContentKind.MANIFEST, repository);
                     }
 
                     @Override
-                    public Optional<Inline> small(Digest asked, Source repository) {
+                    public Optional<Inline> small(Digest asked, ContentKind kind, Source repository) {
                         return Optional.of(new Inline(new byte[1], ""));
                     }
                 },
                 blobs);
         holder.open(digest).orElseThrow().close();
         assertThat(home.manifest(digest, OTHER)).isPresent();
-        assertThat(home.small(inMemory, REPOSITORY)).isPresent();
+        assertThat(home.small(inMemory, ContentKind.BLOB, REPOSITORY)).isPresent();
 
         withdraw();
 
@@ -227,7 +227,7 @@ class WithdrawnBlobsTest extends FetchFixture {
                         .get())
                 .isEmpty();
         assertThat(home.manifest(digest, OTHER)).isEmpty();
-        assertThat(home.small(inMemory, OTHER)).isEmpty();
+        assertThat(home.small(inMemory, ContentKind.BLOB, OTHER)).isEmpty();
     }
 
     @Test

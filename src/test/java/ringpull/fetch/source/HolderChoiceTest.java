@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SilentHome;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.OriginReason;
@@ -28,7 +28,7 @@ class HolderChoiceTest {
                 new BlobRequest(Digest.of(new byte[1]), ContentKind.BLOB, Optional.empty()),
                 new TestHolders(),
                 cases,
-                new ManifestSizes(new MemoryOrigin(), HomeAnswers.NONE),
+                new ManifestSizes(new MemoryOrigin(), new SilentHome()),
                 Timeouts.STRETCHED.with(Wait.HOLDER_SEARCH, timeout));
         choice.search();
         return choice.whyNone().reason();

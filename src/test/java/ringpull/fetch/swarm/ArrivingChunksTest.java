@@ -23,7 +23,7 @@ import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.Evidence;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.swarm.SwarmEvent;
 import ringpull.core.blob.BlobFile;
@@ -322,7 +322,7 @@ class ArrivingChunksTest {
     @Test
     void aChunkThatIsDiscardedAfterASecondReadReportedItIsRequestedAgain() throws Exception {
         List<SwarmEvent> reported = new ArrayList<>();
-        TestSwarmClient swarm = new TestSwarmClient(HomeAnswers.NONE, false) {
+        TestSwarmClient swarm = new TestSwarmClient(new SilentHome(), false) {
             @Override
             public void happened(SwarmEvent event) {
                 reported.add(event);

@@ -12,7 +12,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import ringpull.cluster.blame.Reputation;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.swarm.SwarmEffect;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -87,7 +87,7 @@ class OriginProbeTest {
         try (MemoryBlobStore store = MemoryBlobStore.create();
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             SwarmEngine engine = new SwarmEngine(
-                    new TestSwarmClient(HomeAnswers.NONE, false),
+                    new TestSwarmClient(new SilentHome(), false),
                     new SwarmPulls(store),
                     new TestHolders(),
                     new Server(),

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import ringpull.cluster.blame.ChunkRereader;
 import ringpull.cluster.blame.PendingEvidence;
 import ringpull.cluster.blame.Reputation;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.swarm.ChunkRun;
 import ringpull.cluster.swarm.SwarmEffect;
@@ -178,7 +178,7 @@ class OriginRunTest {
         Journal journal = new Journal(InstantSource.system());
         BlobTrace trace = new BlobTrace(blob.digest(), journal, new Meters(new SimpleMeterRegistry()));
         PullEvents events =
-                new PullEvents(blob.digest(), new TestSwarmClient(HomeAnswers.NONE, false), System::nanoTime);
+                new PullEvents(blob.digest(), new TestSwarmClient(new SilentHome(), false), System::nanoTime);
         try (MemoryBlobStore store = MemoryBlobStore.create();
                 PartialBlob partial = store.receive(blob.digest(), blob.size());
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -242,7 +242,7 @@ class OriginRunTest {
     @Test
     void aBrokenStreamIsResumedAtTheSameByte() throws Exception {
         PullEvents events =
-                new PullEvents(blob.digest(), new TestSwarmClient(HomeAnswers.NONE, false), System::nanoTime);
+                new PullEvents(blob.digest(), new TestSwarmClient(new SilentHome(), false), System::nanoTime);
         try (MemoryBlobStore store = MemoryBlobStore.create();
                 PartialBlob partial = store.receive(blob.digest(), blob.size());
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -273,7 +273,7 @@ class OriginRunTest {
     @CsvSource({"1, true", "1, false", "0, false"})
     void aCancelledStreamLeavesItsBufferedChunksToOtherReads(int chunk, boolean breaks) throws Exception {
         PullEvents events =
-                new PullEvents(blob.digest(), new TestSwarmClient(HomeAnswers.NONE, false), System::nanoTime);
+                new PullEvents(blob.digest(), new TestSwarmClient(new SilentHome(), false), System::nanoTime);
         try (MemoryBlobStore store = MemoryBlobStore.create();
                 PartialBlob partial = store.receive(blob.digest(), blob.size());
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -303,7 +303,7 @@ class OriginRunTest {
     @Test
     void whoFollowsAReadThatIsCancelledBeforeItBeginsGoesOn() throws Exception {
         PullEvents events =
-                new PullEvents(blob.digest(), new TestSwarmClient(HomeAnswers.NONE, false), System::nanoTime);
+                new PullEvents(blob.digest(), new TestSwarmClient(new SilentHome(), false), System::nanoTime);
         SwarmRead lease = new SwarmRead(1, new ChunkRun(0, 1), events);
         CountDownLatch free = new CountDownLatch(1);
         try (ExecutorService busy = Executors.newSingleThreadExecutor();
@@ -334,7 +334,7 @@ class OriginRunTest {
         Reputation reputation = Reputation.inMemory(InstantSource.system());
         List<Boolean> wasOpen = new ArrayList<>();
         SwarmPull[] pull = new SwarmPull[1];
-        SwarmClient swarmClient = new TestSwarmClient(HomeAnswers.NONE, false) {
+        SwarmClient swarmClient = new TestSwarmClient(new SilentHome(), false) {
             @Override
             public void happened(SwarmEvent event) {
                 if (event instanceof SwarmEvent.Opened) {

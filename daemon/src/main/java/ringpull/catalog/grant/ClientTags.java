@@ -9,10 +9,7 @@ import ringpull.catalog.tag.Tags;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
-import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.Tasks;
-import ringpull.core.limits.Wait;
-import ringpull.origin.NextStep.Login;
 
 /**
  * Resolves names for clients of the mirror, which can log in. If the registry will probably deny this node's own lookup, the client does
@@ -45,11 +42,6 @@ public final class ClientTags implements Tags {
     public Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root)
             throws InterruptedException {
         return tags.refusal(manifest, root);
-    }
-
-    @Override
-    public TagOutcome resolve(ImageName tag) throws InterruptedException {
-        return resolve(tag, new Asker(Wait.ORIGIN_FAULT_RUNTIME, NameRequest.HEAD, Login.AT_CLIENT));
     }
 
     @Override

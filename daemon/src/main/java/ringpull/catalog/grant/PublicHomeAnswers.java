@@ -2,26 +2,26 @@ package ringpull.catalog.grant;
 
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.HomeAnswers.Inline;
+import ringpull.cluster.home.HomeAnswers.Piece;
+import ringpull.cluster.home.HomeBlobs;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 
 /** A home's answers without withdrawn content. The member that asks may not know where a blob came from. Thread-safe. */
-public final class PublicHomeAnswers implements HomeAnswers {
+public final class PublicHomeAnswers implements HomeBlobs {
     private static final int SOURCES_MAX = 16_384;
 
-    private final HomeAnswers home;
+    private final HomeBlobs home;
     private final PublicBlobs blobs;
 
     /** The repository under which each blob was first sent. A home keeps small blobs and pieces in memory, outside the store. */
     private final Map<Digest, Source> sources = Caches.map(SOURCES_MAX);
 
-    public PublicHomeAnswers(HomeAnswers home, PublicBlobs blobs) {
+    public PublicHomeAnswers(HomeBlobs home, PublicBlobs blobs) {
         this.home = home;
         this.blobs = blobs;
     }
@@ -48,47 +48,12 @@ public final class PublicHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public Optional<Inline> small(Digest digest, Source repository) throws InterruptedException {
-        return unlessWithheld(digest, repository, () -> home.small(digest, repository));
-    }
-
-    @Override
-    public Optional<Inline> substitute(Digest digest, ContentKind kind, Source repository) throws InterruptedException {
-        return unlessWithheld(digest, repository, () -> home.substitute(digest, kind, repository));
+    public Optional<Inline> small(Digest digest, ContentKind kind, Source repository) throws InterruptedException {
+        return unlessWithheld(digest, repository, () -> home.small(digest, kind, repository));
     }
 
     @Override
     public Optional<Piece> piece(Digest digest, Source repository, ByteRange piece) throws InterruptedException {
         return unlessWithheld(digest, repository, () -> home.piece(digest, repository, piece));
-    }
-
-    @Override
-    public TagResolution lookUp(ImageName tag, OptionalLong since) throws InterruptedException {
-        return home.lookUp(tag, since);
-    }
-
-    @Override
-    public Optional<String> witness(ImageName name, Reader reader) throws InterruptedException {
-        return home.witness(name, reader);
-    }
-
-    @Override
-    public void logIn(ImageName name) throws InterruptedException {
-        home.logIn(name);
-    }
-
-    @Override
-    public Optional<Recalled> recall(ImageName tag) throws InterruptedException {
-        return home.recall(tag);
-    }
-
-    @Override
-    public Optional<Recalled> recall(ImageName name, Reader reader) throws InterruptedException {
-        return home.recall(name, reader);
-    }
-
-    @Override
-    public void receive(Notice notice) {
-        home.receive(notice);
     }
 }

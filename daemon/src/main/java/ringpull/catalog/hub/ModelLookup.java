@@ -7,10 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -111,7 +108,11 @@ final class ModelLookup {
         if (refusal.isPresent()) {
             files.replaceAll(file -> file.unknown(refusal.get()));
         } else {
-            lookUpAll(commit);
+            Collections.copy(
+                    files,
+                    Tasks.results(
+                            Tasks.inParallel("lookup", REQUESTS_AT_ONCE, files, file -> () -> lookUp(commit, file)),
+                            e -> new IllegalStateException("looking up the files of " + name, e)));
             if (list.isPresent() && !(needsToken && authorization.isPresent())) {
                 CommitFiles complete = list.get().with(info.metadata(), found);
                 record = hub.commits().keep(repository, isCurrent ? name.revision() : commit, complete, authorization);
@@ -189,20 +190,6 @@ final class ModelLookup {
                 || (response.age().isPresent() && hub.pause(sample.get()).isPositive());
         HubFailed refusal = ModelListing.unavailable(name.toString(), answer.status(), answer.headers());
         return isRefused ? Optional.of(refusal) : Optional.empty();
-    }
-
-    private void lookUpAll(String commit) throws InterruptedException {
-        AtomicInteger next = new AtomicInteger();
-        Callable<Boolean> worker = () -> {
-            // Each worker replaces other elements.
-            for (int i = next.getAndIncrement(); i < files.size(); i = next.getAndIncrement()) {
-                files.set(i, lookUp(commit, files.get(i)));
-            }
-            return true;
-        };
-        List<Future<Boolean>> workers = Tasks.inParallel(
-                "lookup", REQUESTS_AT_ONCE, Collections.nCopies(REQUESTS_AT_ONCE, worker), call -> call);
-        var _ = Tasks.results(workers, e -> new IllegalStateException("looking up the files of " + name, e));
     }
 
     private File lookUp(String commit, File file) throws InterruptedException {

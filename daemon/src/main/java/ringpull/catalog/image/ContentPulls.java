@@ -48,19 +48,29 @@ public final class ContentPulls {
 
     private final PullWindow window = new PullWindow();
     private final Tags tags;
+    private final Published published;
     private final Blobs blobs;
     private final Journal journal;
     private final FetchWait wait;
     private final Timeouts timeouts;
     private final Function<Grant, Digest> privateName;
 
-    /**
-     * @param privateName returns the internal name of a private blob
-     */
+    /** Resolves the names that the ring itself keeps. */
+    public interface Published {
+        Tags.TagOutcome resolve(ImageName name) throws InterruptedException;
+    }
+
+    /** @param privateName returns the internal name of a private blob */
     public ContentPulls(
-            Tags tags, Blobs blobs, Journal journal, Function<Grant, Digest> privateName, Timeouts timeouts) {
+            Tags tags,
+            Published published,
+            Blobs blobs,
+            Journal journal,
+            Function<Grant, Digest> privateName,
+            Timeouts timeouts) {
         this.privateName = privateName;
         this.tags = tags;
+        this.published = published;
         this.blobs = blobs;
         this.journal = journal;
         this.wait = new FetchWait(timeouts);
@@ -419,7 +429,7 @@ public final class ContentPulls {
         if (digest.isPresent() && !checksDigest) {
             return new Tags.TagOutcome.Resolved(digest.get(), "", -1, Optional.empty());
         }
-        return switch (tags.resolve(name, asker)) {
+        return switch (name.isPublished() ? published.resolve(name) : tags.resolve(name, asker)) {
             case Tags.TagOutcome.Resolved root -> root;
             case Tags.TagOutcome.Unresolved failure -> throw failure(name, failure);
         };

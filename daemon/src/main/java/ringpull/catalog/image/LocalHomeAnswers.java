@@ -1,18 +1,16 @@
 package ringpull.catalog.image;
 
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import ringpull.catalog.tag.SharedTags;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeAnswers.Inline;
-import ringpull.cluster.home.HomeAnswers.TagResolution;
+import ringpull.cluster.home.HomeAnswers.Piece;
+import ringpull.cluster.home.HomeBlobs;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
-import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.RateLimiter;
 import ringpull.core.limits.Timeouts;
@@ -21,11 +19,10 @@ import ringpull.fetch.service.Fetcher;
 import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
-/** Answers other members as the home of tags, manifests, small blobs, and ranges of larger blobs. */
-public final class LocalHomeAnswers implements HomeAnswers {
+/** Answers other members as the home of manifests, small blobs, and ranges of larger blobs. */
+public final class LocalHomeAnswers implements HomeBlobs {
     private static final Logger log = LoggerFactory.getLogger(LocalHomeAnswers.class);
 
-    private final SharedTags tags;
     private final ManifestReader manifests;
     private final Fetcher blobs;
     private final SmallBlobs smallBlobs;
@@ -35,14 +32,12 @@ public final class LocalHomeAnswers implements HomeAnswers {
 
     /** @param upload limits the rate of responses to other members */
     public LocalHomeAnswers(
-            SharedTags tags,
             Fetcher blobs,
             SmallBlobs smallBlobs,
             BlobStore store,
             Meters meters,
             RateLimiter upload,
             Timeouts timeouts) {
-        this.tags = tags;
         this.manifests = new ManifestReader(blobs, new FetchWait(timeouts).outlasting(_ -> false)); // the caller waits
         this.blobs = blobs;
         this.smallBlobs = smallBlobs;
@@ -52,40 +47,10 @@ public final class LocalHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public TagResolution lookUp(ImageName tag, OptionalLong since) throws InterruptedException {
-        return tags.lookUp(tag, since);
-    }
-
-    @Override
-    public Optional<String> witness(ImageName name, Reader reader) throws InterruptedException {
-        return tags.reachesRegistry(name, reader) ? Optional.of("") : Optional.empty();
-    }
-
-    @Override
-    public void logIn(ImageName name) throws InterruptedException {
-        tags.logIn(name);
-    }
-
-    @Override
-    public Optional<Recalled> recall(ImageName tag) {
-        return tags.records().forMember(tag);
-    }
-
-    @Override
-    public Optional<Recalled> recall(ImageName name, Reader reader) {
-        return tags.records().forMember(name, reader);
-    }
-
-    @Override
-    public void receive(Notice notice) {
-        tags.records().receive(notice);
-    }
-
-    @Override
     public Optional<Inline> manifest(Digest digest, Source source) throws InterruptedException {
         try {
             byte[] bytes = manifests.bytes(digest, source);
-            if (bytes.length > INLINE_BYTES) {
+            if (bytes.length > HomeAnswers.INLINE_BYTES) {
                 return Optional.empty();
             }
             return throttled(new Inline(
@@ -97,12 +62,7 @@ public final class LocalHomeAnswers implements HomeAnswers {
     }
 
     @Override
-    public Optional<Inline> small(Digest digest, Source source) throws InterruptedException {
-        return substitute(digest, ContentKind.BLOB, source);
-    }
-
-    @Override
-    public Optional<Inline> substitute(Digest digest, ContentKind kind, Source source) throws InterruptedException {
+    public Optional<Inline> small(Digest digest, ContentKind kind, Source source) throws InterruptedException {
         Optional<Inline> blob = smallBlobs.read(digest, kind, source);
         return blob.isPresent() ? throttled(blob.get()) : blob;
     }

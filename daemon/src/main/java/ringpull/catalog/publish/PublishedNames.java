@@ -28,6 +28,8 @@ import ringpull.catalog.publish.record.NameRecords;
 import ringpull.catalog.publish.record.NameVersion;
 import ringpull.catalog.publish.record.RecordCodec;
 import ringpull.catalog.publish.record.RecordFiles;
+import ringpull.catalog.tag.Tags.Earlier;
+import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.ring.Member;
@@ -53,7 +55,7 @@ import ringpull.v1.NewestReply;
 import ringpull.v1.PublishedVersion;
 
 /** Resolves {@code ring://} names to their newest version. Blocks on other members. Thread-safe. */
-public final class PublishedNames implements Tags, AutoCloseable {
+public final class PublishedNames implements AutoCloseable {
     private static final FoldedLog log = FoldedLog.of(PublishedNames.class);
 
     private static final Duration NEW = Duration.ofMinutes(1);
@@ -215,7 +217,6 @@ public final class PublishedNames implements Tags, AutoCloseable {
                 .or(() -> doubt);
     }
 
-    @Override
     public TagOutcome resolve(ImageName typed) throws InterruptedException {
         String name = typed.recordedName();
         Inquiry inquiry = lookUp(name);

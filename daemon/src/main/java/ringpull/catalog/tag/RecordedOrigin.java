@@ -12,6 +12,7 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.ResponseWatch;
+import ringpull.origin.ForwardingOrigin;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginException.Extent;
@@ -19,14 +20,13 @@ import ringpull.origin.OriginStream;
 import ringpull.store.TagRecords.TagRecord;
 
 /** Registries whose answers to downloads are recorded in {@link RepositoryAccess}. {@link RecordedTags} records those for tags. */
-public final class RecordedOrigin implements Origin {
+public final class RecordedOrigin extends ForwardingOrigin {
     private static final int OTHER_MANIFESTS_MAX = 2;
 
-    private final Origin origin;
     private final RepositoryAccess access;
 
     public RecordedOrigin(Origin origin, RepositoryAccess access) {
-        this.origin = origin;
+        super(origin);
         this.access = access;
     }
 
@@ -148,26 +148,5 @@ public final class RecordedOrigin implements Origin {
                 .distinct()
                 .limit(OTHER_MANIFESTS_MAX)
                 .toList();
-    }
-
-    @Override
-    public void logInAhead(Source source, ContentKind kind, Digest digest)
-            throws OriginException, InterruptedException {
-        origin.logInAhead(source, kind, digest);
-    }
-
-    @Override
-    public void expect(Digest digest, long sizeBytes) {
-        origin.expect(digest, sizeBytes);
-    }
-
-    @Override
-    public boolean markSuspect(Source source, Digest digest) {
-        return origin.markSuspect(source, digest);
-    }
-
-    @Override
-    public void close() {
-        origin.close();
     }
 }

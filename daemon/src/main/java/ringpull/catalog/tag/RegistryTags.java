@@ -15,7 +15,6 @@ import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.NextStep;
-import ringpull.origin.NextStep.Login;
 import ringpull.origin.NextStep.Members;
 import ringpull.origin.NextStep.Recorded;
 import ringpull.origin.OriginReply;
@@ -41,11 +40,6 @@ public final class RegistryTags implements Tags {
         this.verdicts = records.access().verdicts();
         this.outages = outages;
         this.timeouts = timeouts;
-    }
-
-    @Override
-    public TagOutcome resolve(ImageName name) throws InterruptedException {
-        return resolve(name, new Asker(Wait.ORIGIN_FAULT_RUNTIME, NameRequest.HEAD, Login.NONE));
     }
 
     @Override

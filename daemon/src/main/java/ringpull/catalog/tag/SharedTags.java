@@ -10,6 +10,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.HomeNames;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
@@ -25,7 +26,7 @@ import ringpull.origin.OriginReply;
  * The lookups that members make for each other. The hub counts requests, so the home of a path asks it for all members, and is trusted like the
  * hub. A node that is alone, or whose home has no answer, asks the hub itself. Thread-safe.
  */
-public final class SharedTags implements AutoCloseable {
+public final class SharedTags implements HomeNames, AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(100);
 
     private final Lookups lookups;
@@ -168,7 +169,7 @@ public final class SharedTags implements AutoCloseable {
         return lookups.waiting.get();
     }
 
-    /** Answers as the tag's home; see {@link HomeAnswers#lookUp}. Returns only the origin's current answer, because the caller has its own records. */
+    @Override
     public HomeAnswers.TagResolution lookUp(ImageName tag, OptionalLong since) throws InterruptedException {
         long nowNanos = lookups.now();
         long sinceNanos = since.orElse(0) == 0 || since.getAsLong() - nowNanos > 0 ? nowNanos : since.getAsLong();
@@ -189,7 +190,7 @@ public final class SharedTags implements AutoCloseable {
         }
     }
 
-    /** Whether this node has the same endpoints as a member whose lookup fails, and gets an answer from them. */
+    @Override
     public boolean reachesRegistry(ImageName name, HomeAnswers.Reader member) throws InterruptedException {
         return name.source() instanceof Repository
                 && member.endpoints().equals(verdicts.reader(name.source()).endpoints())
@@ -199,12 +200,22 @@ public final class SharedTags implements AutoCloseable {
                         .isPresent();
     }
 
-    /** Logs in as the home of an image's name, unless the registry is known to refuse this node. */
+    @Override
     public void logIn(ImageName name) throws InterruptedException {
         if (name.source() instanceof Repository
                 && !records.access().status(name.source()).isRefusal()) {
             lookups.logIn(name);
         }
+    }
+
+    @Override
+    public Optional<HomeAnswers.Recalled> recall(ImageName name, Optional<HomeAnswers.Reader> reader) {
+        return reader.isPresent() ? records.forMember(name, reader.get()) : records.forMember(name);
+    }
+
+    @Override
+    public void receive(HomeAnswers.Notice notice) {
+        records.receive(notice);
     }
 
     @Override

@@ -14,11 +14,11 @@ import ringpull.origin.OriginReply;
 /** Says what a tag or a manifest's digest means at its origin now. In an outage, the origin's last answer is used. Calls block. */
 public interface Tags {
     /** Resolves a name for a caller that waits briefly, and has no login of its own. */
-    TagOutcome resolve(ImageName name) throws InterruptedException;
-
-    default TagOutcome resolve(ImageName name, Asker asker) throws InterruptedException {
-        return resolve(name);
+    default TagOutcome resolve(ImageName name) throws InterruptedException {
+        return resolve(name, new Asker(Wait.ORIGIN_FAULT_RUNTIME, NameRequest.HEAD, Login.NONE));
     }
+
+    TagOutcome resolve(ImageName name, Asker asker) throws InterruptedException;
 
     /**
      * Checks the download of a manifest in a pull whose name has just been resolved. Only a refusal fails that, because some clients
@@ -26,20 +26,13 @@ public interface Tags {
      *
      * @param root the manifest itself, or the index that lists it
      */
-    default Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root)
-            throws InterruptedException {
-        return Optional.empty();
-    }
+    Optional<TagOutcome.Unresolved> refusal(ImageName manifest, TagOutcome.Resolved root) throws InterruptedException;
 
     /** Whether an outage would not fail the name. The origin is not asked. */
-    default boolean hasRecord(ImageName name) throws InterruptedException {
-        return false;
-    }
+    boolean hasRecord(ImageName name) throws InterruptedException;
 
     /** Returns the last answer in place of a rate limit that the caller's own login has met too. */
-    default TagOutcome despiteLimit(ImageName name, TagOutcome.Unresolved limit) throws InterruptedException {
-        return limit;
-    }
+    TagOutcome despiteLimit(ImageName name, TagOutcome.Unresolved limit) throws InterruptedException;
 
     /**
      * What a caller can do if the lookup fails.

@@ -3,7 +3,6 @@ package ringpull.cluster.home;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import ringpull.cluster.ring.MemberId;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -12,13 +11,11 @@ import ringpull.core.blob.ImageName;
 import ringpull.core.blob.OriginVerdict;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.ResponseWatch;
-import ringpull.core.limits.Timeouts;
-import ringpull.core.limits.Wait;
 import ringpull.origin.Pauses;
 
 /**
- * The requests that a home answers directly, without a swarm: tags, manifests and small blobs. One implementation calls other
- * homes; the other answers from this node's store or from the origin. Blocks; called on virtual threads.
+ * The requests that a home answers directly, without a swarm: tags, manifests and small blobs. The home answers them with its
+ * {@link HomeNames} and {@link HomeBlobs}. Blocks; called on virtual threads.
  *
  * <p>A home sends only small blobs, and ranges for clients that need no more. For these a swarm's messages would cost more than
  * the bytes, while whole large blobs would saturate the home's link.
@@ -32,19 +29,6 @@ public interface HomeAnswers {
 
     /** The longest range of a larger blob that a home returns. */
     int PIECE_BYTES = 2 << 20;
-
-    /** For a node without a ring. */
-    HomeAnswers NONE = new HomeAnswers() {
-        @Override
-        public Optional<Recalled> recall(ImageName tag) {
-            return Optional.empty();
-        }
-
-        @Override
-        public Optional<Inline> manifest(Digest digest, Source source) {
-            return Optional.empty();
-        }
-    };
 
     /** A home's answer for a tag. */
     sealed interface TagResolution {}
@@ -142,48 +126,28 @@ public interface HomeAnswers {
      * @param mayChange whether the home's request to the origin must begin after this call
      * @param watch receives the origin's responses to the home
      */
-    default TagResolution tag(ImageName tag, boolean mayChange, ResponseWatch watch) throws InterruptedException {
-        return NoDigest.UNKNOWN;
-    }
+    TagResolution tag(ImageName tag, boolean mayChange, ResponseWatch watch) throws InterruptedException;
 
-    /**
-     * Answers one question as a tag's home, within {@link Wait#HOME_ANSWER}.
-     *
-     * @param since from {@link Asking}; 0 for a request that begins now, and empty if a recent one will do
-     */
-    default TagResolution lookUp(ImageName tag, OptionalLong since) throws InterruptedException {
-        return NoDigest.UNKNOWN;
-    }
-
-    /** Returns the name of a member with these endpoints to which the registry answers a lookup now. For this node, the name is empty. */
-    default Optional<String> witness(ImageName name, Reader reader) throws InterruptedException {
-        return Optional.empty();
-    }
+    /** Returns the name of a member with these endpoints to which the registry answers a lookup now. */
+    Optional<String> witness(ImageName name, Reader reader) throws InterruptedException;
 
     /** Lets the home of an image's name log in at the registry. */
-    default void logIn(ImageName name) throws InterruptedException {}
+    void logIn(ImageName name) throws InterruptedException;
 
     /** The latest known answer of the origin, for use during an outage. Empty if there is none, or members do not share it. */
     Optional<Recalled> recall(ImageName tag) throws InterruptedException;
 
     /** As {@link #recall(ImageName)}, but including the refusals that apply to this reader. */
-    default Optional<Recalled> recall(ImageName name, Reader reader) throws InterruptedException {
-        return recall(name);
-    }
+    Optional<Recalled> recall(ImageName name, Reader reader) throws InterruptedException;
 
     /** Sends a notice to other members. */
-    default void announce(Notice notice) throws InterruptedException {}
+    void announce(Notice notice) throws InterruptedException;
 
     /**
      * A random delay before a broadcast in a large ring, so that only a few of the members with the same update send
      * it.
      */
-    default Duration broadcastDelay() {
-        return Duration.ZERO;
-    }
-
-    /** Receives another member's notice. */
-    default void receive(Notice notice) {}
+    Duration broadcastDelay();
 
     /** Empty if it does not have it, or it is too large. */
     Optional<Inline> manifest(Digest digest, Source source) throws InterruptedException;
@@ -192,41 +156,26 @@ public interface HomeAnswers {
      * Reads a tag's manifest from the tag's home, for content that no origin serves by digest. Empty if this node is the home,
      * or the home does not send it.
      */
-    default Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException {
-        return Optional.empty();
-    }
+    Optional<Inline> meaning(ImageName tag, Digest digest) throws InterruptedException;
 
     /** Reads a config or layer. Empty if the home does not have it, it is too large, or the home's budget is used up. */
-    default Optional<Inline> small(Digest digest, Source source) throws InterruptedException {
-        return Optional.empty();
-    }
+    Optional<Inline> small(Digest digest, Source source) throws InterruptedException;
 
     /** Records what a tag has resolved to, so that {@link #imagePart} asks the tag's home for that manifest. */
-    default void noteRoot(ImageName tag, Digest root) {}
+    void noteRoot(ImageName tag, Digest root);
 
     /** Records the blobs that a manifest or an index lists, so that {@link #imagePart} asks the same home for them. */
-    default void noteParts(Source source, Digest manifest, List<Digest> parts) {}
+    void noteParts(Source source, Digest manifest, List<Digest> parts);
 
     /** Reads a manifest or a small blob from the home of its image's name, which is already logged in at the registry. */
-    default ImagePart imagePart(Digest digest, ContentKind kind, Source source) throws InterruptedException {
-        return ImagePart.NotSent.DECLINED;
-    }
-
-    /** Reads a manifest or a small blob in place of the digest's home, from this node's store or from the origin. */
-    default Optional<Inline> substitute(Digest digest, ContentKind kind, Source source) throws InterruptedException {
-        return Optional.empty();
-    }
+    ImagePart imagePart(Digest digest, ContentKind kind, Source source) throws InterruptedException;
 
     /** This node's pauses of origins. They include those that homes have passed on in place of an answer. */
-    default Pauses pauses() {
-        return new Pauses(Timeouts.STANDARD);
-    }
+    Pauses pauses();
 
     /** Reports a member that is silent as a holder, so that requests do not wait for it again as a home. */
-    default void noteSilent(MemberId member) {}
+    void noteSilent(MemberId member);
 
     /** Reads a range of a blob. Empty if the home cannot read it from an origin over TLS, or is overloaded. */
-    default Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException {
-        return Optional.empty();
-    }
+    Optional<Piece> piece(Digest digest, Source source, ByteRange piece) throws InterruptedException;
 }

@@ -75,18 +75,17 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     private final SwarmService messages;
     private final HomeClient homes;
     private final LongSupplier nanoClock;
-    private final HomeAnswers answers;
+    private final HomeNames names;
+    private final HomeBlobs blobs;
 
-    /**
-     * @param filter decides which members and statements are trusted
-     * @param answers provides tags and manifests
-     */
+    /** @param filter decides which members and statements are trusted */
     public HomeService(
             String cluster,
             SwarmNode node,
             HomeClient homes,
             StatementFilter filter,
-            HomeAnswers answers,
+            HomeNames names,
+            HomeBlobs blobs,
             LongSupplier nanoClock) {
         this.cluster = cluster;
         this.node = node;
@@ -94,7 +93,8 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         this.messages = new SwarmService(cluster, node, filter);
         this.homes = homes;
         this.nanoClock = nanoClock;
-        this.answers = answers;
+        this.names = names;
+        this.blobs = blobs;
     }
 
     @Override
@@ -104,7 +104,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
 
     @Override
     public void resolve(SwarmTag question, StreamObserver<SwarmTagAnswer> responses) {
-        answer(question.getCluster(), question.getSender(), responses, () -> switch (answers.lookUp(
+        answer(question.getCluster(), question.getSender(), responses, () -> switch (names.lookUp(
                 tag(question), question.hasSince() ? OptionalLong.of(question.getSince()) : OptionalLong.empty())) {
             case HomeAnswers.Tag found -> {
                 meanings.add(found.digest());
@@ -151,9 +151,9 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 question.getCluster(),
                 question.getSender(),
                 responses,
-                () -> (question.hasCredential()
-                                ? answers.recall(tag(question), reader(question))
-                                : answers.recall(tag(question)))
+                () -> names.recall(
+                                tag(question),
+                                question.hasCredential() ? Optional.of(reader(question)) : Optional.empty())
                         .map(found -> answer(found.tag())
                                 .setVerdict(VerdictCodec.encode(found.verdict()))
                                 .setAgeMillis(found.age().toMillis())
@@ -165,7 +165,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         SwarmTag name = notice.getName();
         answer(name.getCluster(), name.getSender(), sender, () -> {
             if (filter.accepts(SwarmDecoder.member(name.getSender()))) {
-                answers.receive(new HomeAnswers.Notice(
+                names.receive(new HomeAnswers.Notice(
                         tag(name),
                         VerdictCodec.decode(notice.getVerdict()),
                         Optional.of(notice.getDigest())
@@ -185,13 +185,15 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
                 question.getCluster(),
                 question.getSender(),
                 responses,
-                () -> answers.witness(tag(question), reader(question)).map(_ -> SwarmNoticed.getDefaultInstance()));
+                () -> names.reachesRegistry(tag(question), reader(question))
+                        ? Optional.of(SwarmNoticed.getDefaultInstance())
+                        : Optional.empty());
     }
 
     @Override
     public void logIn(SwarmTag question, StreamObserver<SwarmNoticed> responses) {
         answer(question.getCluster(), question.getSender(), responses, () -> {
-            answers.logIn(tag(question));
+            names.logIn(tag(question));
             return Optional.of(SwarmNoticed.getDefaultInstance());
         });
     }
@@ -224,7 +226,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
 
     @Override
     public void inline(SwarmWish request, StreamObserver<SwarmBytes> responses) {
-        answer(request, responses, () -> find(request, answers::manifest).map(HomeService::bytes));
+        answer(request, responses, () -> find(request, blobs::manifest).map(HomeService::bytes));
     }
 
     @Override
@@ -232,7 +234,10 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         answer(
                 request,
                 responses,
-                () -> withinBudget(request, () -> find(request, answers::small)).map(HomeService::bytes));
+                () -> withinBudget(
+                                request,
+                                () -> find(request, (digest, source) -> blobs.small(digest, ContentKind.BLOB, source)))
+                        .map(HomeService::bytes));
     }
 
     @Override
@@ -263,7 +268,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     }
 
     private Optional<HomeAnswers.Inline> read(SwarmWish request) throws InterruptedException {
-        return answers.substitute(SwarmDecoder.digest(request.getDigest()), kind(request), source(request));
+        return blobs.small(SwarmDecoder.digest(request.getDigest()), kind(request), source(request));
     }
 
     private boolean isHomeOrSubstitute(Digest digest) {
@@ -314,7 +319,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
         answer(blob, responses, () -> {
             Digest digest = SwarmDecoder.digest(blob.getDigest());
             return isHomeOrSubstitute(digest)
-                    ? answers.piece(digest, source(blob), new ByteRange(offset, length))
+                    ? blobs.piece(digest, source(blob), new ByteRange(offset, length))
                             .map(HomeService::piece)
                     : Optional.empty();
         });

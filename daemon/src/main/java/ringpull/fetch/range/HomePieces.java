@@ -15,10 +15,10 @@ import ringpull.core.trace.BlobTrace;
  * verify them, so they are only for clients that verify what they read. Thread-safe.
  */
 final class HomePieces {
-    private final HomeAnswers homes;
+    private final Optional<HomeAnswers> homes;
     private final RateLimiter download;
 
-    HomePieces(HomeAnswers homes, RateLimiter download) {
+    HomePieces(Optional<HomeAnswers> homes, RateLimiter download) {
         this.homes = homes;
         this.download = download;
     }
@@ -26,7 +26,8 @@ final class HomePieces {
     /** Reads a run from the home; empty if the home does not return all of it, or if this node is the home. */
     Optional<byte[]> read(RangeCache parts, Wanted wanted, Run run, BlobTrace trace) throws InterruptedException {
         ByteRange range = run.range();
-        if (wanted.source().isEmpty()
+        if (homes.isEmpty()
+                || wanted.source().isEmpty()
                 || wanted.named().isEmpty()
                 || range.end() > wanted.named().getAsLong()) {
             return Optional.empty();
@@ -37,7 +38,7 @@ final class HomePieces {
         while (bytes.hasRemaining()) {
             int length = Math.min(bytes.remaining(), HomeAnswers.PIECE_BYTES);
             ByteRange next = new ByteRange(range.offset() + bytes.position(), length);
-            Optional<Piece> piece = homes.piece(trace.digest(), source, next);
+            Optional<Piece> piece = homes.get().piece(trace.digest(), source, next);
             if (piece.isEmpty()) {
                 return Optional.empty();
             }

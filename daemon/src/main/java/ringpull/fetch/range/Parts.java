@@ -73,12 +73,12 @@ public final class Parts implements AutoCloseable {
     private record Key(Digest digest, Optional<Source> source) {}
 
     /**
-     * @param homes read ranges on behalf of other members
+     * @param homes read ranges on behalf of other members; empty if they are not trusted
      * @param suspects records the members that sent corrupt data
      */
     public Parts(
             Origin origin,
-            HomeAnswers homes,
+            Optional<HomeAnswers> homes,
             Ladders ladders,
             Transport transport,
             RateLimiter download,

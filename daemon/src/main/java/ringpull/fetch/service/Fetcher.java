@@ -128,8 +128,8 @@ public final class Fetcher implements Blobs, AutoCloseable {
                 sources.origin(),
                 // Without signatures, any host could act as a home.
                 swarm.swarmClient().statements().areSigned()
-                        ? swarm.swarmClient().homes()
-                        : HomeAnswers.NONE,
+                        ? Optional.of(swarm.swarmClient().homes())
+                        : Optional.empty(),
                 sources.ladders(),
                 sources.transport(),
                 sources.download(),

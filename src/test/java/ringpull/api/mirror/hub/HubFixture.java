@@ -20,7 +20,7 @@ import ringpull.catalog.image.ManifestReader;
 import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.PinnedNames;
 import ringpull.catalog.tag.RepositoryAccess;
-import ringpull.cluster.home.HomeAnswers;
+import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.records.RecordPeers;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.core.blob.PrivateNames;
@@ -98,7 +98,7 @@ abstract class HubFixture {
                 new PinnedNames(shared, records, store, _ -> false, Optional.empty(), clock),
                 clock);
         mirror.hub.delegateTo(
-                new SharedHub(origin, access, tags.shared, HomeAnswers.NONE, reader, lists, _ -> false, timeouts));
+                new SharedHub(origin, access, tags.shared, new SilentHome(), reader, lists, _ -> false, timeouts));
     }
 
     @AfterEach
