@@ -212,7 +212,15 @@ final class FetchSide {
         store.verifyUnindexed(ManifestType::of);
         names = parts.add("names", NameRecorder.start(store, clock));
         TenantPull.Services tenants = new TenantPull.Services(
-                registries, attestations, gateways::usesGateway, privateImages, blobs, pulls, images, pinnedTags);
+                registries,
+                attestations,
+                gateways::usesGateway,
+                privateImages,
+                blobs,
+                pulls,
+                images,
+                pinnedTags,
+                tags.silent());
         catalog = new Catalog(
                 new Catalog.Services(
                         store,

@@ -36,6 +36,16 @@ public enum OriginReply {
         };
     }
 
+    /** Whether a login that has not been tried gets its turn. */
+    public boolean permitsLogin() {
+        return NextStep.after(this, NextStep.Login.HERE, NextStep.Recorded.NONE) == NextStep.TRY_LOGIN;
+    }
+
+    /** Whether such a record takes the place of this reply, if no login is left. */
+    public boolean permitsRecord(NextStep.Recorded recorded) {
+        return NextStep.after(this, NextStep.Login.NONE, recorded) == NextStep.USE_RECORD;
+    }
+
     public boolean isOutage() {
         return this == DOWN || this == PARTLY_DOWN;
     }

@@ -52,7 +52,7 @@ class RegistryLoginsTest {
     /** Returns the logins that a registry gets which refuses them all. */
     private static List<String> sent(RegistryLogins logins, String image, Reason reason) {
         List<String> sent = new ArrayList<>();
-        assertThatThrownBy(() -> logins.send(image, login -> {
+        assertThatThrownBy(() -> logins.resolve(image, (login, _) -> {
                     sent.add(login.replace('"', '\''));
                     throw new CommandFailed(ExitCode.FAILED, reason.toString(), "refused");
                 }))

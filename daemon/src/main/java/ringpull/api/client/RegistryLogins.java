@@ -24,6 +24,7 @@ import ringpull.core.files.TextFile;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.core.text.Mapper;
+import ringpull.origin.OriginReply;
 
 /**
  * This user's logins from {@code docker login} or {@code podman login}. A credential helper runs only if the registry refuses or limits the
@@ -45,11 +46,6 @@ public final class RegistryLogins {
     /** @param dockerConfig has only the entries of one registry; empty if there are none */
     private record Login(String dockerConfig, List<CredentialHelper> helpers) {}
 
-    /** A call of the daemon with a Docker configuration, which may be empty. */
-    public interface Call<T> {
-        T with(String dockerConfig) throws CommandFailed;
-    }
-
     /** Resolves a name. See {@code ResolveRequest.has_credential_helper}. */
     public interface Lookup<T> {
         T with(String dockerConfig, boolean hasHelper) throws CommandFailed;
@@ -61,21 +57,10 @@ public final class RegistryLogins {
         this.warning = warning;
     }
 
-    /** Makes the call with the known login for an image, and after a refusal with a helper's. Other names get no login. */
-    public <T> T send(String name, Call<T> call) throws CommandFailed {
-        Optional<String> registry = registryOf(name);
-        if (registry.isEmpty()) {
-            return call.with("");
-        }
-        String known = of(registry.get());
-        try {
-            return call.with(known);
-        } catch (CommandFailed e) {
-            return call.with(newLogin(registry.get(), known, e).orElseThrow(() -> e));
-        }
-    }
-
-    /** Like {@link #send}. The registry's last answer takes the place of a rate limit only after the helpers have been asked. */
+    /**
+     * Makes the call with the known login for an image, and after a refusal or a rate limit once more, with a helper's if there is one. Only
+     * then does the registry's last answer take the place of a limit. Other names get no login.
+     */
     public <T> T resolve(String name, Lookup<T> lookup) throws CommandFailed {
         Optional<String> registry = registryOf(name);
         String known = registry.map(this::of).orElse("");
@@ -112,7 +97,9 @@ public final class RegistryLogins {
 
     /** A helper's login, if one may overcome this failure and differs from the one that has met it. */
     private Optional<String> newLogin(String registry, String tried, CommandFailed failure) throws CommandFailed {
-        return Stream.of(Reason.values()).filter(failure::is).anyMatch(Reason::loginMayHelp)
+        return Stream.of(Reason.values())
+                        .filter(failure::is)
+                        .anyMatch(reason -> OriginReply.of(reason).permitsLogin())
                 ? askHelpers(registry).filter(fresh -> !fresh.equals(tried))
                 : Optional.empty();
     }

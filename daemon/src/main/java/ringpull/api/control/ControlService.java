@@ -17,6 +17,7 @@ import ringpull.catalog.hub.ModelFiles;
 import ringpull.catalog.image.Image;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.resolve.Caller;
+import ringpull.catalog.resolve.CallerIdentity;
 import ringpull.catalog.resolve.Catalog;
 import ringpull.catalog.url.ObjectListing;
 import ringpull.cluster.rpc.CallFailures;
@@ -173,7 +174,8 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             if (digest.isPresent()) {
                 return answer.withPrivateCopies(digest.stream()).of(digest.get().content());
             }
-            Image image = describe(reference, Caller.platform(request.getPlatform()), request.getDockerConfig());
+            var identity = new CallerIdentity.Node(request.getDockerConfig(), false, request.getHasCredentialHelper());
+            Image image = describe(reference, Caller.platform(request.getPlatform()), identity);
             return answer.withPrivateCopies(image.parts().stream()
                             .flatMap(part ->
                                     sources.pulls().privateName(image.name().source(), part.digest()).stream()))
@@ -238,9 +240,13 @@ final class ControlService extends ControlGrpc.ControlImplBase {
                 return TraceAnswer.of(sources.journal(), digest.get().content());
             }
             Optional<Platform> platform = Caller.platform(request.getPlatform());
+            var identity = new CallerIdentity.Node(request.getDockerConfig(), false, request.getHasCredentialHelper());
             try {
-                return TraceAnswer.of(sources.journal(), describe(reference, platform, request.getDockerConfig()));
+                return TraceAnswer.of(sources.journal(), describe(reference, platform, identity));
             } catch (PullFailed e) {
+                if (identity.hasHelper() && e.reason() == Reason.BUSY) {
+                    throw e; // the command asks again, with the helper's login if it gets one
+                }
                 return TraceAnswer.ofUnlisted(sources.journal(), Catalog.imageName(reference.text()), e);
             }
         });
@@ -272,10 +278,10 @@ final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     /** A URL that no node has downloaded may be an image name, copied from a browser's address bar. */
-    private Image describe(Reference reference, Optional<Platform> wantedPlatform, String dockerConfig)
+    private Image describe(Reference reference, Optional<Platform> wantedPlatform, CallerIdentity.Node identity)
             throws PullFailed, InterruptedException {
         if (!isFile(reference)) {
-            return sources.catalog().describe(Catalog.imageName(reference.text()), wantedPlatform, dockerConfig);
+            return sources.catalog().describe(Catalog.imageName(reference.text()), wantedPlatform, identity);
         }
         String unknown =
                 "no node has a file from this URL, or it is private and this node lacks it (download it with ringpull"
@@ -284,7 +290,7 @@ final class ControlService extends ControlGrpc.ControlImplBase {
             throw Status.NOT_FOUND.withDescription(unknown).asRuntimeException();
         }
         try {
-            return sources.catalog().describe(Catalog.imageName(reference.text()), wantedPlatform, dockerConfig);
+            return sources.catalog().describe(Catalog.imageName(reference.text()), wantedPlatform, identity);
         } catch (PullFailed e) {
             if (e.reason() == Reason.NAME_INVALID) {
                 throw Status.NOT_FOUND.withDescription(unknown).asRuntimeException();

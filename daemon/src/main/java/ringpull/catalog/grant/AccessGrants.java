@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import ringpull.catalog.tag.RepositoryAccess;
+import ringpull.catalog.tag.SilentOrigins;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
@@ -19,15 +20,11 @@ import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.NameRequest;
-import ringpull.core.limits.ResponseWatch;
-import ringpull.core.limits.RunningTime;
-import ringpull.core.limits.SilentOrigins;
+import ringpull.core.limits.Retry;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.ClientAccess;
 import ringpull.origin.ClientLogins;
-import ringpull.origin.NextStep;
-import ringpull.origin.NextStep.Login;
 import ringpull.origin.NextStep.Recorded;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -55,7 +52,6 @@ public final class AccessGrants {
     private final ClientLogins logins;
     private final RepositoryAccess access;
     private final SilentOrigins silent;
-    private final RunningTime running;
     private final Map<Repository, Answer> challenges;
 
     /** Why clients cannot log in. These expire sooner, because a reload may correct the configuration. */
@@ -98,7 +94,6 @@ public final class AccessGrants {
             InstantSource clock,
             Timeouts timeouts) {
         this.silent = new SilentOrigins(timeouts);
-        this.running = timeouts.clock();
         this.registries = registries;
         this.access = access;
         this.logins = logins;
@@ -139,25 +134,20 @@ public final class AccessGrants {
     /** The same for the name that a client pulls. An earlier answer counts only in an outage. */
     public Answer check(ImageName name, NameRequest request, Optional<String> authorization)
             throws InterruptedException {
-        Repository repository = name.repository();
+        Retry.Call<Answer, RuntimeException> question =
+                () -> ask(name.repository(), ContentKind.MANIFEST, name.reference(), authorization, false);
         if (!isGranted(name, authorization)) {
-            return watch(name, request)
-                    .call(() -> ask(repository, ContentKind.MANIFEST, name.reference(), authorization, false));
+            return silent.watch(name, request, false).call(question);
         }
         Optional<Answer> answer = silent.unlessSilent(
-                new SilentOrigins.Place(repository.wireHost(), repository.wireName()),
+                SilentOrigins.Place.of(name),
                 Wait.REGISTRY_SILENCE,
-                request,
-                false,
-                () -> ask(repository, ContentKind.MANIFEST, name.reference(), authorization, false),
+                silent.watch(name, request, true),
+                question::run,
                 _ -> {});
         return answer.isPresent()
                 ? answer.get()
-                : ask(repository, ContentKind.MANIFEST, name.reference(), authorization);
-    }
-
-    private ResponseWatch watch(ImageName name, NameRequest request) {
-        return new ResponseWatch(running, request, ImageName.isTag(name.reference()), false);
+                : ask(name.repository(), ContentKind.MANIFEST, name.reference(), authorization);
     }
 
     /** Whether the registry has recently granted this digest, and accepted these credentials. */
@@ -188,7 +178,7 @@ public final class AccessGrants {
                 Answer known = challenges.get(repository);
                 return known != null
                         ? known
-                        : watch(name, NameRequest.HEAD)
+                        : silent.watch(name, NameRequest.HEAD, false)
                                 .call(() -> registries.challenge(repository, name.reference()))
                                 .<Answer>map(Answer.Challenge::new)
                                 .orElse(unknown);
@@ -342,7 +332,7 @@ public final class AccessGrants {
                 if (e.extent() != OriginException.Extent.NONE) {
                     digest.ifPresent(refused -> contents.remove(new Place(repository, refused)));
                 }
-                if (known == null || NextStep.after(e.reply(), Login.NONE, Recorded.NAME) != NextStep.USE_RECORD) {
+                if (known == null || !e.reply().permitsRecord(Recorded.NAME)) {
                     throw e;
                 }
                 content = known;

@@ -13,13 +13,15 @@ import ringpull.catalog.hub.Hub;
 import ringpull.catalog.hub.HubFailed;
 import ringpull.catalog.hub.ListRecorder;
 import ringpull.catalog.hub.ModelListing;
+import ringpull.catalog.tag.SilentOrigins;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Grant;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.NameRequest;
-import ringpull.core.limits.SilentOrigins;
+import ringpull.core.limits.ResponseWatch;
+import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.NextStep;
@@ -48,6 +50,7 @@ public final class HubGrants {
     private final ListRecorder lists;
     private final CommitGrants commits;
     private final InstantSource clock;
+    private final RunningTime running;
     private final SilentOrigins silent;
     private final Set<String> forClients;
     private final Map<Credential, Given> files;
@@ -87,6 +90,7 @@ public final class HubGrants {
         this.lists = new ListRecorder(hub);
         this.commits = new CommitGrants(hub, this::relay, clock, timeouts);
         this.clock = clock;
+        this.running = timeouts.clock();
         this.silent = new SilentOrigins(timeouts);
         this.forClients = Caches.set(AccessGrants.REPOSITORIES_MAX, AccessGrants.REFUSED, clock);
         this.files = Caches.map(FILES_MAX, AccessGrants.LASTS, clock);
@@ -106,8 +110,7 @@ public final class HubGrants {
         return silent.unlessSilent(
                         new SilentOrigins.Place(Source.Hub.HOST, path.folder()),
                         Wait.HUB_SILENCE,
-                        NameRequest.HEAD,
-                        !path.isFixed(),
+                        new ResponseWatch(running, NameRequest.HEAD, !path.isFixed(), true),
                         () -> askNow(read),
                         HubGrants::discard)
                 .orElse(earlier.get());

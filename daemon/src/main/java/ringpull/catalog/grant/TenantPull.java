@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import ringpull.catalog.image.ContentPulls;
@@ -15,6 +16,7 @@ import ringpull.catalog.image.Image;
 import ringpull.catalog.image.PartProgress;
 import ringpull.catalog.image.PullFailed;
 import ringpull.catalog.tag.PinnedTags;
+import ringpull.catalog.tag.SilentOrigins;
 import ringpull.catalog.tag.Tags;
 import ringpull.cluster.attest.Attestations;
 import ringpull.core.blob.ContentKind;
@@ -60,25 +62,39 @@ public final class TenantPull implements AutoCloseable {
     private final Services services;
     private final ImageName name;
     private final String dockerConfig;
-    private final List<GrantedBlob> opened = new ArrayList<>();
     private final boolean isUser;
-    private volatile String authorization = "";
-    private volatile long loggedInNanos;
-    private volatile boolean usesSecret;
-    private boolean isPrivate;
-    private boolean isQuestion;
-    private boolean tokenHasSecret;
-    private boolean endsAtLimit;
+    private final Login atCaller;
+    private final List<GrantedBlob> opened = new ArrayList<>();
+    private volatile Access access = Access.PUBLIC;
+    private volatile Token token = new Token("", false, System.nanoTime() - TOKEN_LIFETIME_MIN.toNanos());
     private Optional<OriginException> refusedLogin = Optional.empty();
-
-    /** Whether the registry has failed to answer, so that its last answers count. */
-    private volatile boolean usesLastAnswers;
 
     /** The layers of a public image whose download needs the login, and so a private name. */
     private final Set<Digest> privateLayers = ConcurrentHashMap.newKeySet();
 
     /** What the registry has granted so far, by the names in the store. */
     private final Set<Digest> grantedNames = ConcurrentHashMap.newKeySet();
+
+    /** Each attempt begins as {@link #PUBLIC}, or as {@link #PRIVATE} if the registry is not trusted. */
+    private enum Access {
+        /** The registry attests each blob. A refusal or a limit leads to {@link #LOGGED_IN}, and an outage to {@link #RECORDED}. */
+        PUBLIC,
+
+        /** Like {@link #PUBLIC}, but the last attestations count, so that the pull does not wait for the registry again. */
+        RECORDED,
+
+        /** The registry grants each blob to an anonymous token. A refusal or a limit leads to {@link #LOGGED_IN}. */
+        PRIVATE,
+
+        /** The registry grants each blob to the tenant's login. If that meets a limit or an outage, {@link #RECORDED} may follow. */
+        LOGGED_IN
+    }
+
+    private record Token(String header, boolean hasSecret, long sinceNanos) {
+        boolean isOld() {
+            return System.nanoTime() - sinceNanos >= TOKEN_LIFETIME_MIN.toNanos();
+        }
+    }
 
     /** @param blobs those that clients get without a grant */
     public record Services(
@@ -89,34 +105,28 @@ public final class TenantPull implements AutoCloseable {
             PublicBlobs blobs,
             ContentPulls pulls,
             Tags tags,
-            PinnedTags pins) {}
+            PinnedTags pins,
+            SilentOrigins silent) {}
 
     public interface Routes {
         boolean usesGateway(Repository repository) throws InterruptedException;
     }
 
-    /** @param dockerConfig the tenant's pull secret; may be empty */
-    public TenantPull(Services services, ImageName name, String dockerConfig, boolean isUser) {
-        this.isUser = isUser;
+    /**
+     * @param dockerConfig the tenant's pull secret; may be empty
+     * @param atCaller {@link Login#AT_CLIENT} if a rate limit ends the pull at once, because the caller has another login or the node's record
+     */
+    public TenantPull(Services services, ImageName name, String dockerConfig, boolean isUser, Login atCaller) {
         this.services = services;
         this.name = name;
         this.dockerConfig = dockerConfig;
-        this.loggedInNanos = System.nanoTime() - TOKEN_LIFETIME_MIN.toNanos();
-    }
-
-    /** Makes a rate limit end this pull at once, for a caller that has another login to try, or may use the node's record. */
-    public void endAtLimit() {
-        endsAtLimit = true;
-    }
-
-    private boolean isFinal(OriginException failure) {
-        return endsAtLimit && failure.reason() == Reason.BUSY;
+        this.isUser = isUser;
+        this.atCaller = atCaller;
     }
 
     /** Like {@link ContentPulls#inspect}. Nothing may be pulled afterwards. */
     public Image inspect(Optional<Platform> platform) throws OriginException, PullFailed, InterruptedException {
-        isQuestion = true;
-        return manifestsOnce(platform, _ -> {}).image();
+        return new Attempt(NameRequest.HEAD, platform, _ -> {}).run().image();
     }
 
     /** Like {@link ContentPulls#pullManifests}. */
@@ -125,9 +135,9 @@ public final class TenantPull implements AutoCloseable {
         Retry retry = services.pulls.retry();
         while (true) {
             try {
-                return manifestsOnce(platform, progress);
+                return new Attempt(NameRequest.GET, platform, progress).run();
             } catch (OriginException e) {
-                if (isFinal(e)
+                if ((atCaller == Login.AT_CLIENT && e.reason() == Reason.BUSY)
                         || !retry.await(Retry.Temporary.ifPaused(Wait.ORIGIN_FAULT, e.retryAfter()), Thread::sleep)) {
                     throw e;
                 }
@@ -135,133 +145,152 @@ public final class TenantPull implements AutoCloseable {
         }
     }
 
-    private ContentPulls.Pulled manifestsOnce(Optional<Platform> platform, Consumer<PartProgress> progress)
-            throws OriginException, PullFailed, InterruptedException {
-        Repository repository = name.repository();
-        services.registries.checkRegistry(repository);
-        // A gateway attests only for a registry that it trusts.
-        isPrivate = !services.blobs.isTrusted(repository.registry()) && !services.routes.usesGateway(repository);
-        Walk walk = (root, earlier) -> services.pulls.pullManifestsFrom(
-                request -> deliver(request, !isQuestion && !request.digest().equals(root), opened),
-                name,
-                root,
-                earlier,
-                platform,
-                progress);
-        boolean mayAskDirectly = !isPrivate && !services.blobs.isTrusted(repository.registry());
-        try {
-            return manifests(walk);
-        } catch (OriginException.Unreachable ofGateway) {
-            if (!mayAskDirectly || usesSecret) {
-                throw ofGateway;
+    /** Resolves the name, and reads its manifests. They are stored only if the request is a download. */
+    private final class Attempt {
+        private final NameRequest request;
+        private final Optional<Platform> platform;
+        private final Consumer<PartProgress> progress;
+
+        Attempt(NameRequest request, Optional<Platform> platform, Consumer<PartProgress> progress) {
+            this.request = request;
+            this.platform = platform;
+            this.progress = progress;
+        }
+
+        ContentPulls.Pulled run() throws OriginException, PullFailed, InterruptedException {
+            Repository repository = name.repository();
+            services.registries.checkRegistry(repository);
+            if (services.blobs.isTrusted(repository.registry())) {
+                return from(Access.PUBLIC);
             }
-            isPrivate = true; // this node's own route may only be slow
+            if (!services.routes.usesGateway(repository)) {
+                return from(Access.PRIVATE);
+            }
             try {
-                return manifests(walk);
-            } catch (OriginException.Unreachable | OriginException.Forbidden own) {
-                throw ofGateway.withMessage(ofGateway.getMessage() + "; " + own.getMessage());
+                return from(Access.PUBLIC); // a gateway attests only for a registry that it trusts
+            } catch (OriginException.Unreachable ofGateway) {
+                if (usesSecret()) {
+                    throw ofGateway;
+                }
+                try {
+                    return from(Access.PRIVATE); // this node's own route may only be slow
+                } catch (OriginException.Unreachable | OriginException.Forbidden own) {
+                    throw ofGateway.withMessage(ofGateway.getMessage() + "; " + own.getMessage());
+                }
             }
         }
-    }
 
-    private ContentPulls.Pulled manifests(Walk walk) throws OriginException, PullFailed, InterruptedException {
-        try {
-            Digest root = isPrivate
-                    ? logIn(firstRequest())
-                    : services.pulls
-                            .watch(name, firstRequest())
-                            .call(() -> services.attestations.current(subject(ContentKind.MANIFEST, name.reference())));
-            ContentPulls.Pulled manifests = walk.from(root, Optional.empty());
-            if (!isPrivate && !dockerConfig.isEmpty()) {
+        private ContentPulls.Pulled from(Access first) throws OriginException, PullFailed, InterruptedException {
+            try {
+                return ask(first);
+            } catch (OriginException e) {
+                return recover(e);
+            } catch (PullFailed e) {
+                if (!mayLogIn(e.reason())) {
+                    throw e;
+                }
+                return ask(Access.LOGGED_IN);
+            }
+        }
+
+        private ContentPulls.Pulled ask(Access next) throws OriginException, PullFailed, InterruptedException {
+            access = next;
+            ContentPulls.Pulled manifests =
+                    walk(isPrivate() ? logIn(request) : current(root(), request), Optional.empty());
+            if (!isPrivate() && !dockerConfig.isEmpty()) {
                 var _ = granted(layers(manifests)); // one refused layer makes the whole image private
             }
             return manifests;
-        } catch (OriginException e) {
-            return recover(e, walk);
-        } catch (PullFailed e) {
-            if (NextStep.after(e.reply(), login(e.reason()), Recorded.NONE) != NextStep.TRY_LOGIN) {
-                throw e;
+        }
+
+        /** Tries the login, and then, in an outage, the registry's last anonymous answer. */
+        private ContentPulls.Pulled recover(OriginException anonymous)
+                throws OriginException, PullFailed, InterruptedException {
+            OriginException failure = anonymous;
+            Recorded recorded =
+                    Recorded.FIXED; // whatever has failed here, the node's own lookup decides about the name
+            if (mayLogIn(anonymous.reason())) {
+                recorded = Recorded.NAME;
+                try {
+                    return ask(Access.LOGGED_IN);
+                } catch (OriginException.Unreachable e) {
+                    failure = e.withMessage(anonymous.getMessage()
+                            + "; a login never passes through another node, so this one must reach the registry: "
+                            + e.getMessage());
+                } catch (OriginException e) {
+                    failure = e;
+                }
             }
-            return withLogin(walk);
+            Optional<Attestations.Served> last = anonymous.reply().permitsRecord(Recorded.FIXED)
+                            && NextStep.after(failure.reply(), atCaller, recorded) == NextStep.USE_RECORD
+                    ? lastVersion()
+                    : Optional.empty();
+            if (last.isEmpty()) {
+                throw failure;
+            }
+            access = Access.RECORDED;
+            Tags.Earlier earlier = new Tags.Earlier(last.get().age(), "", String.valueOf(anonymous.getMessage()));
+            return walk(last.get().digest(), Optional.of(earlier).filter(_ -> ImageName.isTag(name.reference())));
+        }
+
+        private ContentPulls.Pulled walk(Digest root, Optional<Tags.Earlier> earlier)
+                throws PullFailed, InterruptedException {
+            boolean stores = request.isDownload();
+            return services.pulls.pullManifestsFrom(
+                    manifest -> deliver(
+                            manifest, stores, stores && !manifest.digest().equals(root), opened),
+                    name,
+                    root,
+                    earlier,
+                    platform,
+                    progress);
         }
     }
 
-    private NameRequest firstRequest() {
-        return isQuestion ? NameRequest.HEAD : NameRequest.GET;
+    private boolean isPrivate() {
+        return access == Access.PRIVATE || access == Access.LOGGED_IN;
     }
 
-    private interface Walk {
-        ContentPulls.Pulled from(Digest root, Optional<Tags.Earlier> earlier) throws PullFailed, InterruptedException;
+    private boolean usesSecret() {
+        return access == Access.LOGGED_IN || !privateLayers.isEmpty();
     }
 
     /** A secret without a login for this repository explains a refusal, but must not hide a rate limit. */
-    private Login login(Reason failure) {
-        return !dockerConfig.isEmpty()
-                        && (failure != Reason.BUSY || services.registries.hasLogin(name.repository(), dockerConfig))
-                ? Login.HERE
-                : Login.NONE;
+    private boolean mayLogIn(Reason failure) {
+        return OriginReply.of(failure).permitsLogin()
+                && !dockerConfig.isEmpty()
+                && (failure != Reason.BUSY || services.registries.hasLogin(name.repository(), dockerConfig));
     }
 
-    /** The same decision after a failed download. */
-    private boolean loginMayHelp(Reason failure) {
-        return NextStep.after(OriginReply.of(failure), login(failure), Recorded.NONE) == NextStep.TRY_LOGIN;
-    }
-
-    private ContentPulls.Pulled withLogin(Walk walk) throws OriginException, PullFailed, InterruptedException {
-        usesSecret = true;
-        isPrivate = true;
-        return walk.from(logIn(firstRequest()), Optional.empty());
-    }
-
-    /** Tries the login, and then, in an outage, the registry's last anonymous answer. */
-    private ContentPulls.Pulled recover(OriginException anonymous, Walk walk)
-            throws OriginException, PullFailed, InterruptedException {
-        OriginException failure = anonymous;
-        Recorded recorded = Recorded.FIXED; // whatever has failed here, the node's own lookup decides about the name
-        if (NextStep.after(anonymous.reply(), login(anonymous.reason()), Recorded.NONE) == NextStep.TRY_LOGIN) {
-            recorded = Recorded.NAME;
-            try {
-                return withLogin(walk);
-            } catch (OriginException.Unreachable e) {
-                failure = e.withMessage(anonymous.getMessage()
-                        + "; a login never passes through another node, so this one must reach the registry: "
-                        + e.getMessage());
-            } catch (OriginException e) {
-                failure = e;
-            }
+    /** Asks the registry anonymously. Its silence is an outage, unless there is no earlier answer that could be used. */
+    private Digest current(PublicContent.Subject subject, NameRequest request)
+            throws OriginException, InterruptedException {
+        SilentOrigins.Place place = SilentOrigins.Place.of(name);
+        ResponseWatch watch = services.silent.watch(subject.name(), request, false);
+        Future<Digest> answer = services.silent.start(place, watch, () -> services.attestations.current(subject));
+        if (!services.silent.await(place, Wait.REGISTRY_SILENCE, watch, answer)
+                && services.attestations.lastOfAnyAge(subject).isPresent()) {
+            throw new OriginException.Unreachable(name.source().noun() + " is silent");
         }
-        Optional<Attestations.Served> last =
-                NextStep.after(failure.reply(), endsAtLimit ? Login.AT_CLIENT : Login.NONE, recorded)
-                                == NextStep.USE_RECORD
-                        ? lastVersion(anonymous)
-                        : Optional.empty();
-        if (last.isEmpty()) {
-            throw failure;
-        }
-        usesSecret = false;
-        isPrivate = false;
-        Tags.Earlier earlier = new Tags.Earlier(last.get().age(), "", String.valueOf(anonymous.getMessage()));
-        return walk.from(
-                last.get().digest(), ImageName.isTag(name.reference()) ? Optional.of(earlier) : Optional.empty());
+        return Tasks.result(answer, OriginException::ofTask);
     }
 
     /** The node's own lookup tells whether there is an outage. If it gets an answer, for example from a cache, no other version counts. */
-    private Optional<Attestations.Served> lastVersion(OriginException anonymous) throws InterruptedException {
-        PublicContent.Subject subject = subject(ContentKind.MANIFEST, name.reference());
-        Optional<Attestations.Served> last = lastAnswer(subject, anonymous);
-        if (!usesLastAnswers || services.attestations.lastOfAnyAge(subject).isEmpty()) {
-            return Optional.empty();
+    private Optional<Attestations.Served> lastVersion() throws InterruptedException {
+        Optional<Attestations.Served> ofAnyAge = services.attestations.lastOfAnyAge(root());
+        if (ofAnyAge.isEmpty()) {
+            return ofAnyAge;
         }
+        Optional<Attestations.Served> last = services.attestations.last(root());
         Tags.TagOutcome now = services.tags.resolve(
                 name, new Tags.Asker(Wait.ORIGIN_FAULT_BRIEF, NameRequest.QUICK_HEAD, Login.NONE));
-        if (now instanceof Tags.TagOutcome.Unresolved failed
-                ? NextStep.after(failed.reply(), Login.NONE, Recorded.NAME) == NextStep.USE_RECORD
-                : !now.isAnswer()) {
-            return (ImageName.isTag(name.reference()) ? orPinned(last) : last)
-                    .filter(served -> !hasMovedSince(served, now));
-        }
-        return last.filter(served -> now instanceof Tags.TagOutcome.Resolved current
-                && current.digest().equals(served.digest()));
+        return switch (now) {
+            case Tags.TagOutcome.Resolved current
+            when current.isAnswer() -> last.filter(served -> current.digest().equals(served.digest()));
+            case Tags.TagOutcome.Unresolved failed
+            when !failed.reply().permitsRecord(Recorded.NAME) -> Optional.empty();
+            default -> pinned(ofAnyAge.get()).or(() -> last).filter(served -> !hasMovedSince(served, now));
+        };
     }
 
     /**
@@ -277,51 +306,36 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /** A pin chooses only the version. The tag and each blob must still have been served anonymously. */
-    private Optional<Attestations.Served> orPinned(Optional<Attestations.Served> recent) throws InterruptedException {
-        Optional<Attestations.Served> last = recent.isPresent()
-                ? recent
-                : services.attestations.lastOfAnyAge(subject(ContentKind.MANIFEST, name.reference()));
-        if (last.isEmpty()) {
-            return last;
-        }
-        return services.pins
-                .choose(name, last.get().digest(), new Tags.Earlier(last.get().age(), "", ""))
-                .map(chosen -> new Attestations.Served(
-                        chosen.digest(), chosen.earlier().orElseThrow().age()))
-                .or(() -> recent);
+    private Optional<Attestations.Served> pinned(Attestations.Served last) throws InterruptedException {
+        return !ImageName.isTag(name.reference())
+                ? Optional.empty()
+                : services.pins
+                        .choose(name, last.digest(), new Tags.Earlier(last.age(), "", ""))
+                        .map(chosen -> new Attestations.Served(
+                                chosen.digest(), chosen.earlier().orElseThrow().age()));
     }
 
-    private Optional<Attestations.Served> lastAnswer(PublicContent.Subject subject, OriginException failure)
-            throws InterruptedException {
-        if (NextStep.after(failure.reply(), Login.NONE, Recorded.FIXED) != NextStep.USE_RECORD) {
-            return Optional.empty();
-        }
-        usesLastAnswers = true;
-        return services.attestations.last(subject);
+    private PublicContent.Subject root() {
+        return new PublicContent.Subject(name.repository(), ContentKind.MANIFEST, name.reference());
     }
 
-    private PublicContent.Subject subject(ContentKind kind, String reference) {
-        return new PublicContent.Subject(name.repository(), kind, reference);
-    }
-
-    private interface Confirmation {
-        Digest of(PublicContent.Subject subject) throws OriginException, InterruptedException;
-    }
-
-    private Digest confirm(PublicContent.Subject subject) throws OriginException, InterruptedException {
-        return services.attestations.confirm(subject, AccessGrants.LASTS);
-    }
-
-    private void checkPublic(ContentKind kind, Digest digest, Confirmation confirmation)
+    /** @param isListed whether this pull downloads it as one of the manifests of its index, which a registry may block separately */
+    private void checkPublic(ContentKind kind, Digest digest, boolean isListed)
             throws OriginException, InterruptedException {
-        PublicContent.Subject subject = subject(kind, digest.toString());
-        if (usesLastAnswers && services.attestations.last(subject).isPresent()) {
+        PublicContent.Subject subject = new PublicContent.Subject(name.repository(), kind, digest.toString());
+        if (access == Access.RECORDED && services.attestations.last(subject).isPresent()) {
             return;
         }
         try {
-            var _ = confirmation.of(subject);
+            var _ = isListed
+                    ? current(subject, NameRequest.GET_OF_PART)
+                    : services.attestations.confirm(subject, AccessGrants.LASTS);
         } catch (OriginException e) {
-            var _ = lastAnswer(subject, e).orElseThrow(() -> e);
+            if (!e.reply().permitsRecord(Recorded.FIXED)
+                    || services.attestations.last(subject).isEmpty()) {
+                throw e;
+            }
+            access = Access.RECORDED;
         }
     }
 
@@ -335,75 +349,63 @@ public final class TenantPull implements AutoCloseable {
                 ? ". If the artifact is private, " + remedy
                 : ". Check the name, and " + credential;
         return new PullFailed(failure.reason(), String.valueOf(failure.getMessage()))
-                .withAdvice(isRefusal(failure) ? advice : "")
+                .withAdvice(failure.reason().isRefusal() ? advice : "")
                 .after(failure.reply());
-    }
-
-    private static boolean isRefusal(OriginException failure) {
-        return failure instanceof OriginException.Denied || failure instanceof OriginException.NotFound;
     }
 
     /** The header that the registry has accepted, if the artifact is private. */
     public Optional<String> authorization() {
-        return usesSecret ? Optional.of(authorization) : Optional.empty();
+        return usesSecret() ? Optional.of(token.header) : Optional.empty();
     }
 
     /** Returns the digest that the name resolves to. */
     private Digest logIn(NameRequest request) throws OriginException, InterruptedException {
-        return services.pulls.watch(name, request).call(this::logIn);
-    }
-
-    private Digest logIn() throws OriginException, InterruptedException {
-        long startNanos = System.nanoTime();
-        boolean withSecret = usesSecret;
-        authorization = services.registries.logIn(name.repository(), name.reference(), withSecret ? dockerConfig : "");
-        tokenHasSecret = withSecret;
-        loggedInNanos = startNanos;
-        return grant(ContentKind.MANIFEST, name.reference()).digest();
+        return services.silent.watch(name, request, false).call(() -> {
+            long startNanos = System.nanoTime();
+            boolean withSecret = usesSecret();
+            String header =
+                    services.registries.logIn(name.repository(), name.reference(), withSecret ? dockerConfig : "");
+            token = new Token(header, withSecret, startNanos);
+            return grant(ContentKind.MANIFEST, name.reference()).digest();
+        });
     }
 
     private Grant grant(ContentKind kind, String reference) throws OriginException, InterruptedException {
-        Origin.TagAnswer found = services.registries.confirm(name.repository(), kind, reference, authorization);
-        return AccessGrants.checked(name.repository(), kind, reference, found, authorization);
+        String header = token.header;
+        Origin.TagAnswer found = services.registries.confirm(name.repository(), kind, reference, header);
+        return AccessGrants.checked(name.repository(), kind, reference, found, header);
     }
 
     /** Reads one of the image's manifests again. */
     public byte[] manifest(Digest digest) throws PullFailed, InterruptedException {
         List<GrantedBlob> own = new ArrayList<>();
         try {
-            return services.pulls.manifestFrom(request -> deliver(request, false, own), digest, name.source());
+            return services.pulls.manifestFrom(request -> deliver(request, true, false, own), digest, name.source());
         } finally {
             own.forEach(GrantedBlob::close);
         }
     }
 
-    /** @param isListed whether this pull downloads it as one of the manifests of its index, which a registry may block separately */
-    private Delivery deliver(BlobRequest request, boolean isListed, List<GrantedBlob> toClose)
+    private Delivery deliver(BlobRequest request, boolean stores, boolean isListed, List<GrantedBlob> toClose)
             throws InterruptedException {
-        ImageName manifest = new ImageName(name.source(), request.digest().toString());
-        ResponseWatch lookup =
-                services.pulls.watch(manifest, isListed ? NameRequest.GET_OF_PART : NameRequest.QUICK_HEAD);
+        Digest digest = request.digest();
+        Blobs from = services.blobs;
         try {
-            if (isPrivate) {
-                Grant grant = lookup.call(() -> grant(request.kind(), manifest.reference()));
+            if (isPrivate()) {
+                ImageName manifest = new ImageName(name.source(), digest.toString());
+                Grant grant = services.silent
+                        .watch(manifest, isListed ? NameRequest.GET_OF_PART : NameRequest.QUICK_HEAD, false)
+                        .call(() -> grant(request.kind(), manifest.reference()));
                 toClose.add(services.privateImages.open(grant));
-                grantedNames.add(
-                        withPrivateName(ContentPart.file(request.digest(), 0)).digest());
-                return read(toClose.getLast(), request);
+                from = toClose.getLast();
+            } else {
+                checkPublic(request.kind(), digest, isListed);
             }
-            checkPublic(
-                    request.kind(),
-                    request.digest(),
-                    subject -> isListed ? lookup.call(() -> services.attestations.current(subject)) : confirm(subject));
-            grantedNames.add(request.digest());
-            return read(services.blobs, request);
         } catch (OriginException e) {
             return new Delivery.Nowhere(e.reason(), String.valueOf(e.getMessage()));
         }
-    }
-
-    private Delivery read(Blobs from, BlobRequest request) throws InterruptedException {
-        return isQuestion ? from.peek(request) : from.deliver(request);
+        grantedNames.add(stored(ContentPart.file(digest, 0)).digest());
+        return stores ? from.deliver(request) : from.peek(request);
     }
 
     /** The image's parts under their names in the store. */
@@ -415,7 +417,7 @@ public final class TenantPull implements AutoCloseable {
     }
 
     private boolean isPrivate(ContentPart part) {
-        return isPrivate || privateLayers.contains(part.digest());
+        return isPrivate() || privateLayers.contains(part.digest());
     }
 
     private ContentPart stored(ContentPart part) {
@@ -461,13 +463,13 @@ public final class TenantPull implements AutoCloseable {
     public ContentPulls.Pulled layers(ContentPulls.Pulled manifests, Consumer<PartProgress> progress)
             throws OriginException, InterruptedException {
         for (int logins = 1; ; logins++) {
-            boolean hadSecret = usesSecret;
+            boolean hadSecret = usesSecret();
             List<PartProgress> ended = services.pulls.pull(granted(layers(manifests)), step -> {
                 if (!switchesToLogin(step, hadSecret)) {
                     progress.accept(step);
                 }
             });
-            if (!(isPrivate && (isTokenOld() || usesSecret != hadSecret))
+            if (!(isPrivate() && (token.isOld() || usesSecret() != hadSecret))
                     || logins == LOGINS_MAX
                     || ended.stream().noneMatch(end -> end.state() == PartProgress.State.FAILED)) {
                 return new ContentPulls.Pulled(manifests.image(), ended);
@@ -478,11 +480,14 @@ public final class TenantPull implements AutoCloseable {
     /** A Pod's volume depends on the names that its blobs had when it was resolved. */
     private boolean switchesToLogin(PartProgress step, boolean hadSecret) {
         Digest digest = step.part().digest();
-        if (!loginMayHelp(step.reason()) || (isPrivate ? hadSecret : !isUser || digest.isPrivate())) {
+        if (!mayLogIn(step.reason()) || (isPrivate() ? hadSecret : !isUser || digest.isPrivate())) {
             return false;
         }
-        usesSecret = true;
-        privateLayers.add(digest.content());
+        if (isPrivate()) {
+            access = Access.LOGGED_IN;
+        } else {
+            privateLayers.add(digest.content());
+        }
         return true;
     }
 
@@ -500,7 +505,7 @@ public final class TenantPull implements AutoCloseable {
         };
         try {
             while (true) {
-                boolean hadSecret = usesSecret;
+                boolean hadSecret = usesSecret();
                 Map.Entry<ContentPart, Source> blob =
                         granted(List.of(layer)).entrySet().iterator().next();
                 granted.accept(blob.getKey());
@@ -512,10 +517,6 @@ public final class TenantPull implements AutoCloseable {
         } catch (OriginException e) {
             throw explain(e);
         }
-    }
-
-    private boolean isTokenOld() {
-        return System.nanoTime() - loggedInNanos >= TOKEN_LIFETIME_MIN.toNanos();
     }
 
     private Map<ContentPart, Source> granted(List<ContentPart> layers) throws OriginException, InterruptedException {
@@ -535,18 +536,18 @@ public final class TenantPull implements AutoCloseable {
 
     private Source source(ContentPart layer) throws OriginException, InterruptedException {
         if (!isPrivate(layer)) {
-            checkPublic(ContentKind.BLOB, layer.digest(), this::confirm);
+            checkPublic(ContentKind.BLOB, layer.digest(), false);
             return name.source();
         }
-        boolean hadSecret = usesSecret;
+        boolean hadSecret = usesSecret();
         try {
             renewToken();
             return grant(ContentKind.BLOB, layer.digest().toString());
         } catch (OriginException e) {
-            if (hadSecret || !loginMayHelp(e.reason())) {
+            if (hadSecret || !mayLogIn(e.reason())) {
                 throw e;
             }
-            usesSecret = true;
+            access = Access.LOGGED_IN;
             return source(layer);
         }
     }
@@ -556,13 +557,13 @@ public final class TenantPull implements AutoCloseable {
         if (refusedLogin.isPresent()) {
             throw refusedLogin.get();
         }
-        boolean withSecret = usesSecret;
+        boolean withSecret = usesSecret();
         try {
-            if (isTokenOld() || tokenHasSecret != withSecret) {
+            if (token.isOld() || token.hasSecret != withSecret) {
                 var _ = logIn(NameRequest.QUICK_HEAD);
             }
         } catch (OriginException e) {
-            refusedLogin = withSecret && isRefusal(e) ? Optional.of(e) : Optional.empty();
+            refusedLogin = withSecret && e.reason().isRefusal() ? Optional.of(e) : Optional.empty();
             throw e;
         }
     }

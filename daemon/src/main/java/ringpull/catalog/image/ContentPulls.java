@@ -25,7 +25,6 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.NameRequest;
-import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
@@ -96,11 +95,6 @@ public final class ContentPulls {
     /** Starts the schedule for a caller that resolves a name by itself. */
     public Retry retry() {
         return new Retry(timeouts);
-    }
-
-    /** Starts a lookup for such a caller. */
-    public ResponseWatch watch(ImageName name, NameRequest request) {
-        return new ResponseWatch(timeouts.clock(), request, ImageName.isTag(name.reference()), false);
     }
 
     public boolean isStored(Digest digest) {

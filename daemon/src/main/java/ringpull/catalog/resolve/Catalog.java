@@ -174,20 +174,19 @@ public final class Catalog {
     /**
      * Lists an image for an administrator's query. If the registry refuses both this node and the login, the tag stands for the version
      * that a client last pulled on this node.
-     *
-     * @param dockerConfig may be empty
      */
-    public Image describe(ImageName name, Optional<Platform> platform, String dockerConfig)
+    public Image describe(ImageName name, Optional<Platform> platform, CallerIdentity.Node identity)
             throws PullFailed, InterruptedException {
         try {
-            return images.describe(name, platform, dockerConfig);
+            return images.describe(name, platform, identity);
         } catch (PullFailed e) {
             if (!ImageResolver.mayBePrivate(name, e) || !ImageName.isTag(name.reference())) {
                 throw e;
             }
             String version = abbreviations.recorded(name.toString()).findFirst().orElseThrow(() -> e);
             try {
-                Image pulled = images.describe(new ImageName(name.source(), version), platform, "");
+                Image pulled =
+                        images.describe(new ImageName(name.source(), version), platform, new CallerIdentity.Node(""));
                 return new Image(name, pulled.root(), Optional.empty(), pulled.parts());
             } catch (PullFailed _) {
                 throw e;

@@ -34,12 +34,10 @@ final class ImageResolver {
     Resolved.Artifact resolve(ImageName name, Caller caller) throws PullFailed, InterruptedException {
         CallerIdentity identity = caller.identity();
         if (identity.isTenant() && name.source() instanceof Repository) {
-            TenantPull pull = new TenantPull(
-                    services.tenants().get(), name, identity.dockerConfig(), identity instanceof CallerIdentity.User);
-            if (identity.hasHelper()) {
-                pull.endAtLimit();
-            }
-            return resolve(pull, caller);
+            boolean isUser = identity instanceof CallerIdentity.User;
+            return resolve(
+                    new TenantPull(services.tenants().get(), name, identity.dockerConfig(), isUser, helper(identity)),
+                    caller);
         }
         boolean isChecked = identity instanceof CallerIdentity.Node node && node.isChecked();
         return withLogins(
@@ -50,6 +48,10 @@ final class ImageResolver {
                         Optional.empty(),
                         caller),
                 pull -> resolve(pull, caller));
+    }
+
+    private static Login helper(CallerIdentity identity) {
+        return identity.hasHelper() ? Login.AT_CLIENT : Login.NONE;
     }
 
     private interface AsNode<T> {
@@ -64,27 +66,25 @@ final class ImageResolver {
     /** Tries this node's rights, then the administrator's login, and then the record that a rate limit has held back. */
     private <T> T withLogins(ImageName name, CallerIdentity identity, AsNode<T> asNode, WithLogin<T> withLogin)
             throws PullFailed, InterruptedException {
-        Login helper = identity.hasHelper() ? Login.AT_CLIENT : Login.NONE;
-        Login login = identity.dockerConfig().isEmpty() || !(name.source() instanceof Repository) ? helper : Login.HERE;
+        if (identity.dockerConfig().isEmpty() || !(name.source() instanceof Repository)) {
+            return asNode.run(helper(identity));
+        }
         PullFailed ofNode;
         try {
-            return asNode.run(login == Login.HERE ? Login.AT_CLIENT : login);
+            return asNode.run(Login.AT_CLIENT);
         } catch (PullFailed e) {
-            if (NextStep.after(e.reply(), login, Recorded.NONE) != NextStep.TRY_LOGIN) {
+            if (!e.reply().permitsLogin()) {
                 throw e;
             }
             ofNode = e;
         }
         TenantPull.Services tenants = services.tenants().get();
-        TenantPull pull = new TenantPull(tenants, name, identity.dockerConfig(), true);
         boolean hasRecord = ofNode.reason() == Reason.BUSY && tenants.tags().hasRecord(name);
-        if (hasRecord) {
-            pull.endAtLimit();
-        }
         try {
-            return withLogin.run(pull);
+            return withLogin.run(new TenantPull(
+                    tenants, name, identity.dockerConfig(), true, hasRecord ? Login.AT_CLIENT : Login.NONE));
         } catch (PullFailed e) {
-            if (NextStep.after(e.reply(), helper, hasRecord ? Recorded.NAME : Recorded.NONE) == NextStep.USE_RECORD) {
+            if (hasRecord && NextStep.after(e.reply(), helper(identity), Recorded.NAME) == NextStep.USE_RECORD) {
                 return asNode.run(Login.NONE);
             }
             throw moreTelling(ofNode, e);
@@ -119,19 +119,18 @@ final class ImageResolver {
     }
 
     Image describePublic(ImageName name, Optional<Platform> platform) throws PullFailed, InterruptedException {
-        try (TenantPull pull = new TenantPull(services.tenants().get(), name, "", true)) {
+        try (TenantPull pull = new TenantPull(services.tenants().get(), name, "", true, Login.NONE)) {
             return pull.inspect(platform);
         } catch (OriginException e) {
             throw new PullFailed(e.reason(), e.getMessage() + " (ordinary users can list only public images)");
         }
     }
 
-    /** @param dockerConfig the administrator's login; may be empty */
-    Image describe(ImageName name, Optional<Platform> platform, String dockerConfig)
+    Image describe(ImageName name, Optional<Platform> platform, CallerIdentity.Node identity)
             throws PullFailed, InterruptedException {
         return withLogins(
                 name,
-                new CallerIdentity.Node(dockerConfig),
+                identity,
                 login -> services.pulls().inspect(name, platform, login),
                 pull -> inspect(pull, platform));
     }
@@ -159,8 +158,7 @@ final class ImageResolver {
 
     /** Some registries hide private content with 404. */
     static boolean mayBePrivate(ImageName name, PullFailed failure) {
-        return name.source() instanceof Repository
-                && (failure.reason() == Reason.DENIED || failure.reason() == Reason.NOT_FOUND);
+        return name.source() instanceof Repository && failure.reason().isRefusal();
     }
 
     private Resolved.Artifact admit(ContentPulls.Pulled manifests, Optional<TenantPull> tenant, Caller caller)

@@ -23,12 +23,10 @@ import ringpull.core.blob.Reason;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.ResponseWatch;
-import ringpull.core.limits.SilentOrigins;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
-import ringpull.origin.SignatureTags;
 import ringpull.store.TagRecords;
 
 /**
@@ -47,7 +45,6 @@ final class Lookups implements AutoCloseable {
     private final Origin origin;
     private final RecordedTags records;
     private final LongSupplier nanoTime;
-    private final Timeouts timeouts;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /** The running lookups of each name, and the latest finished one, in the order of their starts. Guarded by this object's monitor. */
@@ -62,7 +59,6 @@ final class Lookups implements AutoCloseable {
         this.origin = origin;
         this.records = records;
         this.nanoTime = nanoTime;
-        this.timeouts = timeouts;
         this.silent = new SilentOrigins(timeouts);
     }
 
@@ -79,10 +75,7 @@ final class Lookups implements AutoCloseable {
             this.name = name;
             this.startNanos = startNanos;
             this.ignoresPause = ignoresPause;
-            boolean mayChange = request != NameRequest.QUICK_HEAD
-                    && Verdicts.isTag(name)
-                    && !SignatureTags.isAttachment(name.reference());
-            this.watch = new ResponseWatch(timeouts.clock(), request, mayChange, ignoresPause);
+            this.watch = silent.watch(name, request, ignoresPause);
         }
 
         private boolean serves(NameRequest request, long sinceNanos) {
@@ -106,7 +99,7 @@ final class Lookups implements AutoCloseable {
             try {
                 TagOutcome result = ask();
                 if (result.isAnswer()) {
-                    silent.answered(place(name));
+                    silent.answered(SilentOrigins.Place.of(name));
                 }
                 endNanos = nanoTime.getAsLong();
                 outcome.complete(result);
@@ -197,10 +190,6 @@ final class Lookups implements AutoCloseable {
             lookup.outcome.complete(TagOutcome.Unresolved.of(OriginException.stopping(e)));
         }
         return lookup;
-    }
-
-    static SilentOrigins.Place place(ImageName name) {
-        return new SilentOrigins.Place(name.source().wireHost(), name.source().wireName());
     }
 
     /** Lets the origin's client get a token, because downloads will follow. */

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
+import ringpull.catalog.tag.SilentOrigins.Place;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Reason;
@@ -72,12 +73,14 @@ public final class RegistryTags implements Tags {
             Lookups.Lookup lookup =
                     lookups.next(manifest, isRoot ? NameRequest.GET_AFTER_HEAD : NameRequest.GET_OF_PART);
             Optional<TagOutcome> outcome =
-                    lookups.silent.await(Lookups.place(manifest), Wait.REGISTRY_SILENCE, lookup.watch, lookup.outcome);
+                    lookups.silent.await(Place.of(manifest), Wait.REGISTRY_SILENCE, lookup.watch, lookup.outcome)
+                            ? lookup.await(Duration.ZERO)
+                            : Optional.empty();
             if (outcome.orElse(null) instanceof TagOutcome.Resolved) {
                 return Optional.empty();
             }
             if (outcome.orElse(null) instanceof TagOutcome.Unresolved failure
-                    && (failure.reason() == Reason.DENIED || failure.reason() == Reason.NOT_FOUND)
+                    && failure.reason().isRefusal()
                     && !failure.isOutage()) {
                 return Optional.of(failure);
             }
@@ -193,12 +196,11 @@ public final class RegistryTags implements Tags {
                     return outcome.get();
                 }
                 Duration silence = lookup.watch.silence();
-                if (lookups.silent.isStillSilent(Lookups.place(name), lookup.watch) && hasRecord()) {
-                    var _ = Tasks.start("witness", () -> {
-                        askWitnesses().ifPresent(_ -> lookups.silent.answered(Lookups.place(name)));
-                        return true;
-                    });
-                    witness = CompletableFuture.completedFuture(Optional.empty());
+                if (lookups.silent.isStillSilent(Place.of(name), lookup.watch) && hasRecord()) {
+                    if (!hasOwnRecord() || !Verdicts.isTag(name)) { // a tag waits for the other members
+                        var _ = Tasks.start("witness", this::askWitnesses);
+                        witness = CompletableFuture.completedFuture(Optional.empty());
+                    }
                     return silent("is still silent");
                 }
                 if (lookup.watch.hasFailed() || silence.compareTo(limit.dividedBy(2)) >= 0) {
@@ -206,7 +208,7 @@ public final class RegistryTags implements Tags {
                 }
                 if (silence.compareTo(limit) >= 0) {
                     if (witness().isEmpty()) {
-                        lookups.silent.found(Lookups.place(name), lookup.watch);
+                        lookups.silent.found(Place.of(name), lookup.watch);
                     }
                     return silent("did not answer within " + limit.toSeconds() + " s");
                 }
@@ -242,9 +244,13 @@ public final class RegistryTags implements Tags {
                     .because("this is no outage, because the registry answers " + member.get() + advice);
         }
 
+        private boolean hasOwnRecord() {
+            return asker.request() == NameRequest.QUICK_HEAD;
+        }
+
         private boolean hasRecord() throws InterruptedException {
             if (hasRecord == null) {
-                hasRecord = outages.hasRecord(name);
+                hasRecord = hasOwnRecord() || outages.hasRecord(name);
             }
             return hasRecord;
         }
@@ -260,9 +266,11 @@ public final class RegistryTags implements Tags {
         }
 
         private Optional<String> askWitnesses() throws InterruptedException {
-            return verdicts.hasPeers() && !records.isImported(name)
+            Optional<String> member = verdicts.hasPeers() && !records.isImported(name)
                     ? verdicts.peers().witness(name, verdicts.reader(name.source()))
                     : Optional.empty();
+            member.ifPresent(_ -> lookups.silent.answered(Place.of(name)));
+            return member;
         }
 
         /** The name of a member with the same endpoints to which the registry answers. */

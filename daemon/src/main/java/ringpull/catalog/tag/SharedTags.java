@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import ringpull.catalog.tag.SilentOrigins.Place;
 import ringpull.catalog.tag.Tags.TagOutcome;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeNames;
@@ -48,6 +49,10 @@ public final class SharedTags implements HomeNames, AutoCloseable {
         return lookups;
     }
 
+    public SilentOrigins silent() {
+        return lookups.silent;
+    }
+
     public RecordedTags records() {
         return records;
     }
@@ -66,7 +71,7 @@ public final class SharedTags implements HomeNames, AutoCloseable {
         try (Question question = new Question(path, caller)) {
             TagOutcome outcome = question.await();
             if (outcome.isAnswer() && caller.mayChange()) {
-                lookups.silent.answered(Lookups.place(path));
+                lookups.silent.answered(Place.of(path));
             }
             isFailing = outcome.isOutage();
             return outcome;
@@ -109,9 +114,9 @@ public final class SharedTags implements HomeNames, AutoCloseable {
                     return outcome.get();
                 }
                 boolean isSilent = watch.silence().compareTo(limit) >= 0;
-                if ((isSilent || lookups.silent.isStillSilent(Lookups.place(path), watch)) && hasRecord()) {
+                if ((isSilent || lookups.silent.isStillSilent(Place.of(path), watch)) && hasRecord()) {
                     if (isSilent && caller.mayChange()) {
-                        lookups.silent.found(Lookups.place(path), watch);
+                        lookups.silent.found(Place.of(path), watch);
                     }
                     return new TagOutcome.Unresolved(
                             Reason.UNREACHABLE, path.source().noun() + " is silent", Duration.ZERO, OriginReply.DOWN);

@@ -104,10 +104,11 @@ abstract class BlobQueryCommand extends ControlCommand {
             HoldersRequest request = request(daemon);
             return daemon.isAdministrator()
                     ? logins(environment)
-                            .send(
+                            .resolve(
                                     request.getReference(),
-                                    login -> query.send(request.toBuilder()
+                                    (login, hasHelper) -> query.send(request.toBuilder()
                                             .setDockerConfig(login)
+                                            .setHasCredentialHelper(hasHelper)
                                             .build()))
                     : query.send(request);
         } catch (CommandFailed e) {

@@ -81,6 +81,7 @@ public final class TraceCommand extends BlobQueryCommand {
                         .setPlatform(request.getPlatform())
                         .setHubToken(request.getHubToken())
                         .setDockerConfig(request.getDockerConfig())
+                        .setHasCredentialHelper(request.getHasCredentialHelper())
                         .build()));
         boolean isKnown = reply.getEntriesCount() > 0 || reply.getSourcesCount() > 0;
         if (json()) {

@@ -70,9 +70,9 @@ public enum Reason {
     /** The gRPC trailer in which a failed call on the control socket has its label. */
     public static final String TRAILER = "ringpull-reason";
 
-    /** Whether a registry may answer differently after a login. Some hide private content with 404, or limit anonymous clients. */
-    public boolean loginMayHelp() {
-        return this == DENIED || this == NOT_FOUND || this == BUSY;
+    /** Whether an origin may be refusing the caller. Some hide private content with 404. */
+    public boolean isRefusal() {
+        return this == DENIED || this == NOT_FOUND;
     }
 
     /** Whether the store is full or failing, so that a second request bypasses it. */

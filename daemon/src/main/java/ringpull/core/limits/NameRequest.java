@@ -5,7 +5,7 @@ public enum NameRequest {
     /** A name is resolved, and nothing is downloaded yet. */
     HEAD,
 
-    /** The same for a caller that has already waited for a silent origin, or whose name cannot move. */
+    /** The same for a caller that has a record of its own and has already waited for the origin, or whose name cannot move. */
     QUICK_HEAD,
 
     /** A pull begins with the download of a manifest. */

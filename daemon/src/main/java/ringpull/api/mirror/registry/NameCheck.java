@@ -17,7 +17,6 @@ import ringpull.core.blob.Reason;
 import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Wait;
-import ringpull.origin.NextStep;
 import ringpull.origin.NextStep.Login;
 import ringpull.origin.NextStep.Recorded;
 import ringpull.origin.OriginReply;
@@ -89,7 +88,7 @@ final class NameCheck {
 
     /** The node's record has been tried. An error sends the client to the registry, so it gets a challenge only if the ring can help. */
     private Result afterFailure(TagOutcome.Unresolved failure) throws Refusal, InterruptedException {
-        if (NextStep.after(failure.reply(), Login.AT_CLIENT, Recorded.NONE) == NextStep.ASK_CLIENT) {
+        if (failure.reply().permitsLogin()) {
             if (failure.reason() == Reason.DENIED) {
                 return askForClient();
             }
@@ -104,8 +103,7 @@ final class NameCheck {
         return switch (answer) {
             case AccessGrants.Answer.Granted _ -> false;
             case AccessGrants.Answer.Challenge _ -> true;
-            case AccessGrants.Answer.Refused refused ->
-                refused.reason() == Reason.DENIED || refused.reason() == Reason.NOT_FOUND;
+            case AccessGrants.Answer.Refused refused -> refused.reason().isRefusal();
         };
     }
 
@@ -165,7 +163,7 @@ final class NameCheck {
             if (!(answer instanceof AccessGrants.Answer.Refused refused)) {
                 return new Result.ForClient(answer);
             }
-            if (NextStep.after(refused.reply(), Login.NONE, Recorded.NAME) != NextStep.USE_RECORD) {
+            if (!refused.reply().permitsRecord(Recorded.NAME)) {
                 if (credentials.isPresent()) {
                     return new Result.ForClient(answer);
                 }

@@ -1,4 +1,4 @@
-package ringpull.core.limits;
+package ringpull.catalog.tag;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +8,11 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
+import ringpull.core.limits.NameRequest;
+import ringpull.core.limits.ResponseWatch;
+import ringpull.core.limits.TestClock;
+import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.transport.Await;
 
 class SilentOriginsTest {
@@ -22,8 +27,7 @@ class SilentOriginsTest {
         return silent.unlessSilent(
                 PLACE,
                 Wait.REGISTRY_SILENCE,
-                NameRequest.HEAD,
-                false,
+                new ResponseWatch(clock.timeouts().clock(), NameRequest.HEAD, false, true),
                 () -> {
                     clock.advance(time);
                     back.await();
