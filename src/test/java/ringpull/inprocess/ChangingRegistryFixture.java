@@ -9,10 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import ringpull.api.client.CommandFailed;
+import ringpull.api.client.ControlClient;
 import ringpull.cli.Ran;
 import ringpull.core.config.Config;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.v1.ResolveRequest;
 
 /** A ring with a secret in front of a {@link ChangingRegistry}. Its daemons soon stop repeating a failed request. */
 abstract class ChangingRegistryFixture extends LocalRingFixture {
@@ -67,15 +70,26 @@ abstract class ChangingRegistryFixture extends LocalRingFixture {
     }
 
     private Ran command(Path socket, LocalNode node, boolean hasLogin, String name) throws IOException {
+        return Ran.pull(socket, environment(node, hasLogin), "--json", ChangingRegistry.NAME + "/" + name);
+    }
+
+    /** Resolves a name as the CSI driver does for a Pod's volume, and returns its root. */
+    static String forPod(LocalNode node, boolean hasSecret, String name) throws CommandFailed {
+        try (ControlClient daemon = ControlClient.open(node.socket())) {
+            ResolveRequest request = ResolveRequest.newBuilder()
+                    .setName(ChangingRegistry.NAME + "/" + name)
+                    .setTenantDockerConfig(hasSecret ? dockerConfig(node) : "")
+                    .build();
+            return daemon.resolve(request, _ -> {}).getVersion();
+        }
+    }
+
+    Map<String, String> environment(LocalNode node, boolean hasLogin) throws IOException {
         Path home = Files.createDirectories(temp.resolve(node + "-" + hasLogin));
         if (hasLogin) {
             Files.writeString(home.resolve("config.json"), dockerConfig(node));
         }
-        return Ran.pull(
-                socket,
-                Map.of("HOME", home.toString(), "DOCKER_CONFIG", home.toString()),
-                "--json",
-                ChangingRegistry.NAME + "/" + name);
+        return Map.of("HOME", home.toString(), "DOCKER_CONFIG", home.toString());
     }
 
     static String dockerConfig(LocalNode node) {

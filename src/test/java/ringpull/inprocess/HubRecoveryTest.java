@@ -35,8 +35,9 @@ class HubRecoveryTest extends HubRingFixture {
 
     @Test
     void aLoaderOutlastsTheTimeoutForAnAnswer() throws Exception {
-        ring.useTimeouts(
-                Timeouts.STRETCHED.with(Wait.HUB_SILENCE, Duration.ofSeconds(1)).withStandard(Wait.ORIGIN_FAULT_HUB));
+        ring.useTimeouts(Timeouts.STRETCHED
+                .with(Wait.REGISTRY_SILENCE, Duration.ofSeconds(1))
+                .withStandard(Wait.ORIGIN_FAULT_HUB));
         LocalNode node = grow(1).getFirst();
         CountDownLatch twoRequests = new CountDownLatch(2);
         hub.rule(_ -> {

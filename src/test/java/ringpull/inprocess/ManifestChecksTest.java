@@ -2,19 +2,27 @@ package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
+import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.Slow;
+import ringpull.cli.Ran;
+import ringpull.core.tls.TestCertificates;
+import ringpull.demo.LocalServer;
 import ringpull.inprocess.ChangingRegistry.Fault;
 import ringpull.inprocess.ChangingRegistry.Image;
 import ringpull.inprocess.ModelledClient.Kind;
+import ringpull.transport.ReservedPort;
 
 /** The registry decides about each manifest of a pull, with the request that the client would send. */
 @Slow
@@ -48,11 +56,14 @@ class ManifestChecksTest extends ChangingRegistryFixture {
         });
     }
 
+    private static boolean isDownload(HttpExchange exchange, String reference) {
+        return exchange.getRequestMethod().equals("GET")
+                && exchange.getRequestURI().getPath().matches(".*/manifests/(?:" + reference + ")");
+    }
+
     private void failDownloads(String reference, int status) {
         registry.rule((exchange, token) -> {
-            boolean fails = !token.login().isEmpty()
-                    && exchange.getRequestMethod().equals("GET")
-                    && exchange.getRequestURI().getPath().matches(".*/manifests/(?:" + reference + ")");
+            boolean fails = !token.login().isEmpty() && isDownload(exchange, reference);
             if (fails) {
                 registry.refuse(exchange, status, "DENIED", "no downloads");
             }
@@ -141,6 +152,146 @@ class ManifestChecksTest extends ChangingRegistryFixture {
         assertThat(command(node, false, APP + ":v1").exitCode()).isZero();
 
         assertThat(String.join("; ", requestsOfPull(node, kind))).isEqualTo(expected);
+    }
+
+    @Test
+    void aWebPageInPlaceOfTheDownloadFailsThePull() throws Exception {
+        LocalNode node = start();
+        for (String reference : List.of(PLATFORM, "v1|" + IMAGE.root())) {
+            registry.rule((_, _) -> false);
+            assertAllPull(node, false, true);
+            registry.rule((exchange, _) -> {
+                boolean fails = isDownload(exchange, reference);
+                if (fails) {
+                    exchange.getResponseHeaders().set("Content-Type", "text/html");
+                    LocalServer.send(exchange, 403, "<html>blocked</html>");
+                }
+                return fails;
+            });
+
+            assertThat(userCommand(node, false, APP + ":v1").exitCode())
+                    .as(reference)
+                    .isNotZero();
+            assertThat(command(node, false, APP + ":v1").exitCode())
+                    .as(reference)
+                    .isNotZero();
+        }
+    }
+
+    @Test
+    void aGatewayPassesTheDownloadOn() throws Exception {
+        registry.push(APP, "v1", IMAGE);
+        TestCertificates certificates = new TestCertificates(temp, "ca");
+        registry.present(certificates.issue("registry", "IP:127.0.0.1"));
+        var _ = ring.join(ring.config("gate").more(registry.table("ca = '" + certificates.ca() + "'")));
+        try (ReservedPort closed = new ReservedPort("127.0.0.1")) {
+            String table =
+                    GatewayFixture.table(ChangingRegistry.NAME, URI.create("https://127.0.0.1:" + closed.number()));
+            LocalNode node = ring.join(ring.config("n1").more(SquashfsFixture.USERS + table));
+            ring.awaitSettled();
+            for (boolean isBlocked : List.of(false, true)) {
+                failDownloads(isBlocked ? PLATFORM : "none", 403);
+                ModelledClient containerd = through(node, Kind.CONTAINERD, false);
+                assertThat(containerd
+                                .send(node.mirror(), "HEAD", APP, "manifests/v1")
+                                .status())
+                        .isEqualTo(200);
+                assertThat(containerd
+                                .send(node.mirror(), "GET", APP, "manifests/" + IMAGE.root())
+                                .status())
+                        .isEqualTo(200);
+
+                assertThat(containerd
+                                        .send(node.mirror(), "GET", APP, "manifests/" + PLATFORM)
+                                        .status()
+                                != 200)
+                        .isEqualTo(isBlocked);
+                for (Ran ran : List.of(command(node, false, APP + ":v1"), userCommand(node, false, APP + ":v1"))) {
+                    assertThat(ran.exitCode() != 0).as("%s", ran).isEqualTo(isBlocked);
+                }
+            }
+        }
+    }
+
+    @Test
+    void aHeadDoesNotEndTheRefusalOfADownload() throws Exception {
+        LocalNode node = start();
+        assertThat(pull(node, APP, "v1")).isPresent();
+        failDownloads(IMAGE.root(), 412);
+        assertThat(pull(node, APP, "v1")).isEmpty();
+        assertThat(resolve(node.mirror(), node, false))
+                .as("a node whose containerd has the image")
+                .isEqualTo(200);
+
+        registry.fail(Fault.NO_CONNECTION);
+
+        assertThat(pull(node, APP, "v1")).isEmpty();
+    }
+
+    @Test
+    void aBlockedPushDoesNotWithdrawTheImageThatItsTagNamedBefore() throws Exception {
+        LocalNode node = start();
+        assertThat(pull(node, APP, "v1")).isPresent();
+        registry.blocked.add(APP + "@" + registry.push(APP, "v1", OTHER).root());
+        assertThat(pull(node, APP, "v1")).isEmpty();
+
+        registry.fail(Fault.NO_CONNECTION);
+
+        assertThat(pull(node, APP, IMAGE.root())).isPresent();
+        assertThat(pull(node, APP, "v1")).isEmpty();
+    }
+
+    @Test
+    void aBlockedPrivateManifestIsNoExpiredToken() throws Exception {
+        LocalNode node = start();
+        registry.privateRepositories.add(APP);
+        registry.blocked.add(APP + "@" + PLATFORM);
+        ModelledClient containerd = through(node, Kind.CONTAINERD, true);
+
+        assertThat(containerd.pull(APP, "v1")).isEmpty();
+
+        assertThat(containerd.refusals).map(ModelledClient.Response::status).containsExactly(401, 403);
+    }
+
+    /** All that containerd sends for an image that it has. */
+    private int resolve(URI server, LocalNode node, boolean hasLogin) throws IOException, InterruptedException {
+        return through(node, Kind.CONTAINERD, hasLogin)
+                .send(server, "HEAD", APP, "manifests/v1")
+                .status();
+    }
+
+    /** Counts all requests, also those for challenges and tokens. */
+    private int requestsOf(Callable<?> pull) throws Exception {
+        AtomicInteger requests = new AtomicInteger();
+        registry.rule((_, _) -> requests.incrementAndGet() < 0);
+        assertThat(pull.call()).isIn(200, Optional.of(IMAGE.root()));
+        return requests.get();
+    }
+
+    @Test
+    void aCachedPublicPullSendsNoMoreRequestsThanADirectOne() throws Exception {
+        LocalNode node = start();
+        assertThat(pull(node, APP, "v1")).isPresent();
+
+        for (Kind kind : Kind.values()) {
+            assertThat(requestsOf(() -> through(node, kind, false).pull(APP, "v1")))
+                    .as("%s", kind)
+                    .isLessThan(requestsOf(() -> directly("n1", kind, false).pull(APP, "v1")));
+        }
+        assertThat(requestsOf(() -> resolve(node.mirror(), node, false)))
+                .as("if containerd has the image")
+                .isLessThanOrEqualTo(requestsOf(() -> resolve(registry.url(), node, false)));
+    }
+
+    @Test
+    void aPrivateImageThatContainerdHasCostsTheNodesAttemptOnceAMinute() throws Exception {
+        LocalNode node = start();
+        registry.privateRepositories.add(APP);
+
+        assertThat(requestsOf(() -> resolve(node.mirror(), node, true)))
+                .as("the node's challenge, token and refusal, and the client's token and answer")
+                .isEqualTo(5);
+        assertThat(requestsOf(() -> resolve(node.mirror(), node, true))).isEqualTo(2);
     }
 
     /** As public.ecr.aws does. */

@@ -24,7 +24,7 @@ import ringpull.origin.hub.ModelHub;
 import ringpull.v1.SignatureReply;
 import ringpull.v1.SignatureRequest;
 
-/** Runs the second table of {@code names.txt} through every caller. Volumes share the code of ordinary users. */
+/** Runs the second table of {@code names.txt} through every caller. */
 @Slow
 class NameDecisionsTest extends ChangingRegistryFixture {
     private static final Image OLD = Image.of(1, true);
@@ -56,6 +56,13 @@ class NameDecisionsTest extends ChangingRegistryFixture {
                         .orElse(""));
         callers.put("command", (repository, hasLogin) -> output(command(node, hasLogin, repository + ":v1")));
         callers.put("user", (repository, hasLogin) -> output(userCommand(node, hasLogin, repository + ":v1")));
+        callers.put("volume", (repository, hasLogin) -> {
+            try {
+                return forPod(node, hasLogin, repository + ":v1");
+            } catch (CommandFailed e) {
+                return "";
+            }
+        });
         callers.put("verify", (repository, hasLogin) -> verify(node, repository, hasLogin));
 
         for (Map.Entry<String, Caller> caller : callers.entrySet()) {

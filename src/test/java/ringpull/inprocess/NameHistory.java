@@ -2,6 +2,7 @@ package ringpull.inprocess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,9 +13,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import ringpull.cli.Ran;
+import ringpull.core.limits.Wait;
 import ringpull.inprocess.ChangingRegistry.Answer;
 import ringpull.inprocess.ChangingRegistry.Fault;
 import ringpull.inprocess.ChangingRegistry.Image;
@@ -34,10 +37,16 @@ final class NameHistory {
     private static final List<String> TAGS = List.of("v1", "v2");
     private static final Duration NOTICES = Duration.ofSeconds(20);
 
+    /** Longer than the interval at which a waiting lookup reads the clock. */
+    private static final Duration SLOW_ANSWER = Duration.ofMillis(250);
+
     final List<String> log = new ArrayList<>();
 
     /** The pulls that the ring has served although the direct one failed in an outage. */
     int survived;
+
+    /** How often the registry has recovered slowly. */
+    int recoveries;
 
     private final ChangingRegistryFixture site;
     private final ChangingRegistry registry;
@@ -99,11 +108,13 @@ final class NameHistory {
                 fail(Fault.NONE);
             } else if (choice < 8) {
                 fail(any(List.copyOf(EnumSet.complementOf(EnumSet.of(Fault.NONE)))));
-            } else if (choice >= 96 && registry.fault() == Fault.NONE) {
+            } else if (choice >= 97 && registry.fault() == Fault.NONE) {
+                recoverSlowly();
+            } else if (choice >= 94 && registry.fault() == Fault.NONE) {
                 moveTagAndFailOnce();
-            } else if (choice >= 92) {
+            } else if (choice >= 90) {
                 push();
-            } else if (choice >= 82) {
+            } else if (choice >= 80) {
                 withdrawOrRestore();
             } else {
                 compare(new Pull(any(nodes), any(List.of(Client.values())), random.nextInt(3) == 0, anyName()));
@@ -156,10 +167,8 @@ final class NameHistory {
         push(tag, images.getLast());
         log.add("one 503");
         AtomicBoolean mayFail = new AtomicBoolean(true);
-        registry.rule((exchange, token) -> {
-            boolean fails = token.isOfNode()
-                    && exchange.getRequestURI().getPath().endsWith("/manifests/" + tag.reference())
-                    && mayFail.getAndSet(false);
+        forNodes(tag, exchange -> {
+            boolean fails = mayFail.getAndSet(false);
             if (fails) {
                 exchange.getResponseHeaders().set("Retry-After", "3600");
                 registry.refuse(exchange, 503, "UNAVAILABLE", "busy");
@@ -168,6 +177,60 @@ final class NameHistory {
         });
         compare(pull);
         registry.rule((_, _) -> false);
+    }
+
+    /** The registry is silent during one pull. Then the tag moves, and the answer for it takes longer than a digest would wait. */
+    private void recoverSlowly() throws IOException, InterruptedException {
+        Name tag = new Name(any(REPOSITORIES), any(TAGS));
+        Pull pull = new Pull(any(nodes), any(List.of(Client.values())), false, tag);
+        Image next = Image.of(images.size(), random.nextBoolean());
+        compare(pull);
+        if (status(pull, pull.nodeLogin()) != 200 || status(pull, ChangingRegistry.ANONYMOUS) != 200) {
+            return;
+        }
+        log.add("silence");
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        CountDownLatch recovered = new CountDownLatch(1);
+        forNodes(tag, exchange -> {
+            if (isFirst.getAndSet(false)) {
+                site.ring.clock().advance(Wait.REGISTRY_SILENCE);
+                recovered.await();
+                return false;
+            }
+            registry.refuse(exchange, 503, "UNAVAILABLE", "busy"); // so that the other nodes fail without a wait
+            return true;
+        });
+        try {
+            compare(pull);
+            images.add(next);
+            push(tag, next);
+            log.add("a slow answer");
+            forNodes(tag, _ -> {
+                site.ring.clock().advance(Wait.KNOWN_SILENCE);
+                Thread.sleep(SLOW_ANSWER);
+                return false;
+            });
+            compare(pull);
+        } finally {
+            registry.rule((_, _) -> false);
+            int before = registry.answers().size();
+            recovered.countDown();
+            Await.until(
+                    "the answer to the first request",
+                    () -> isFirst.get() || registry.answers().size() > before);
+        }
+        recoveries++;
+    }
+
+    private interface Trouble {
+        boolean answer(HttpExchange exchange) throws IOException, InterruptedException;
+    }
+
+    /** Applies to the nodes' lookups of a tag. */
+    private void forNodes(Name tag, Trouble trouble) {
+        String path = "/v2/" + tag.repository() + "/manifests/" + tag.reference();
+        registry.rule((exchange, token) ->
+                token.isOfNode() && exchange.getRequestURI().getPath().equals(path) && trouble.answer(exchange));
     }
 
     /** The manifest for this platform, which is the root itself unless that is an index. */

@@ -27,7 +27,10 @@ class NameHistoryTest extends ChangingRegistryFixture {
     @ValueSource(longs = {2, 3, 4, 97_712})
     @Execution(ExecutionMode.CONCURRENT)
     void fixedHistories(long seed) {
-        assertThat(run(seed, 150).survived).as("pulls that survive an outage").isPositive();
+        NameHistory history = run(seed, 150);
+
+        assertThat(history.survived).as("pulls that survive an outage").isPositive();
+        assertThat(history.recoveries).as("slow recoveries").isPositive();
     }
 
     @LongRun

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
@@ -116,7 +117,8 @@ class PulledModelTest extends HubRingFixture {
     void aSilentHubIsNotWaitedFor() throws Exception {
         ring.useTimeouts(Timeouts.STRETCHED
                 .withStandard(Wait.HUB, Wait.KNOWN_SILENCE)
-                .with(Wait.HUB_SILENCE, Duration.ofSeconds(4)));
+                .with(Wait.HUB_SILENCE, Duration.ofSeconds(4))
+                .with(Wait.REGISTRY_SILENCE, Duration.ofSeconds(4)));
         LocalNode node = grow(1).getFirst();
         node.ringpull("pull", NAME);
         Semaphore silence = new Semaphore(0);
@@ -129,6 +131,21 @@ class PulledModelTest extends HubRingFixture {
         } finally {
             silence.release(1_000);
         }
+    }
+
+    @Test
+    void aBranchIsAwaitedForLongerThanAFile() throws Exception {
+        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.HUB_SILENCE, Duration.ofMillis(100)));
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME);
+        String commit = "2".repeat(40);
+        hub.push(commit, "config.json", new byte[2]);
+        hub.rule(_ -> {
+            Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(400));
+            return false;
+        });
+
+        assertThat(text(node.send("GET", API + "/revision/main"))).contains(commit);
     }
 
     @Test

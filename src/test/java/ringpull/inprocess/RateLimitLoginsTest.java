@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -128,6 +129,52 @@ class RateLimitLoginsTest extends ChangingRegistryFixture {
             assertThat(ran.exitCode()).as(ran.toString()).isZero();
             assertThat(ran.out()).contains(newer.root()).doesNotContain(IMAGE.root());
         }
+    }
+
+    @Test
+    @NeedsPrograms("install")
+    void holdersAndTraceAskTheHelperToo() throws Exception {
+        LocalNode node = nodeWithTheImage();
+        Map<String, String> user = TestLogin.environment(temp, "{'credsStore': 'test'}", HELPER);
+        registry.push(APP, "v1", Image.of(2, false));
+        registry.fail(Fault.LIMIT_FOR_ANONYMOUS);
+        String old = IMAGE.root().substring("sha256:".length()).substring(0, 12);
+        assertThat(Ran.holders(node.socket(), Map.of(), TAG).out()).contains(old);
+        assertThat(Ran.trace(node.socket(), Map.of(), TAG).out()).contains(old);
+
+        for (Ran ran : List.of(Ran.holders(node.socket(), user, TAG), Ran.trace(node.socket(), user, TAG))) {
+            assertThat(ran.toString()).doesNotContain(old, "429");
+        }
+    }
+
+    @Test
+    void nerdctlIsSentToTheRegistryWhereItHasALogin() throws Exception {
+        LocalNode node = nodeWithTheImage();
+        registry.fail(Fault.LIMIT_FOR_ANONYMOUS);
+        String path = "/v2/" + APP + "/manifests/v1?ns=" + ChangingRegistry.NAME;
+
+        assertThat(node.send("HEAD", path, "User-Agent", "containerd/v2.3.0").statusCode())
+                .isEqualTo(401);
+        assertThat(node.send("HEAD", path, "User-Agent", "containerd/2.0.4+unknown")
+                        .statusCode())
+                .isNotIn(200, 401);
+    }
+
+    @Test
+    void oneLimitedRequestIsRepeatedBeforeTheRecordCounts() throws Exception {
+        LocalNode node = nodeWithTheImage();
+        Image newer = registry.push(APP, "v1", Image.of(2, false));
+        AtomicBoolean mayFail = new AtomicBoolean(true);
+        registry.rule((exchange, _) -> {
+            boolean fails = exchange.getRequestURI().getPath().endsWith("/manifests/v1") && mayFail.getAndSet(false);
+            if (fails) {
+                exchange.getResponseHeaders().set("Retry-After", "3");
+                registry.refuse(exchange, 429, "TOOMANYREQUESTS", "slow down");
+            }
+            return fails;
+        });
+
+        assertThat(command(node, false, APP + ":v1").out()).contains(newer.root());
     }
 
     @ParameterizedTest

@@ -5,31 +5,29 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import ringpull.api.client.CommandFailed;
-import ringpull.api.client.ControlClient;
 import ringpull.cli.Ran;
 import ringpull.core.limits.Wait;
 import ringpull.inprocess.ChangingRegistry.Fault;
 import ringpull.inprocess.ChangingRegistry.Image;
-import ringpull.v1.ResolveRequest;
+import ringpull.transport.Await;
 
 /** What a Pod's volume and a command with a login resolve to while the registry fails, on a node that has a login of its own. */
 class TenantOutagesTest extends ChangingRegistryFixture {
     private static final Image FIRST = Image.of(1, false);
     private static final Image SECOND = Image.of(2, false);
 
-    /** Resolves a name as the CSI driver does for a Pod without a secret. */
+    private final CountDownLatch end = new CountDownLatch(1);
+
     private static String forPod(LocalNode node, String reference) throws IOException {
-        try (ControlClient daemon = ControlClient.open(node.socket())) {
-            ResolveRequest request = ResolveRequest.newBuilder()
-                    .setName(ChangingRegistry.NAME + "/" + APP + reference)
-                    .setTenantDockerConfig("")
-                    .build();
-            return daemon.resolve(request, _ -> {}).getVersion();
-        }
+        return forPod(node, false, APP + reference);
     }
 
     /** Starts a node on which a Pod has got the tag's first version. */
@@ -78,5 +76,60 @@ class TenantOutagesTest extends ChangingRegistryFixture {
         Ran ran = LocalRing.outcomeOf(ring.inBackground(() -> command(node, true, APP + ":v1")));
 
         assertThat(ran.json().path("root").asText()).as(ran.toString()).isEqualTo(SECOND.root());
+    }
+
+    @AfterEach
+    void endSilence() {
+        end.countDown();
+    }
+
+    @Test
+    void aPodWaitsForASilentRegistryOnce() throws Exception {
+        ring.useTimeouts(shortRetries(ring).with(Wait.KNOWN_SILENCE, Duration.ofMillis(200)));
+        LocalNode node = start();
+
+        AtomicBoolean isAsked = new AtomicBoolean();
+        registry.rule((_, _) -> {
+            isAsked.set(true);
+            end.await();
+            return false;
+        });
+        Future<String> root = ring.inBackground(() -> forPod(node, ":v1"));
+        Await.until("the Pod's lookup", isAsked::get);
+
+        ring.clock().advance(Wait.REGISTRY_SILENCE);
+
+        assertThat(LocalRing.outcomeOf(root)).isEqualTo(FIRST.root());
+        assertThat(forPod(node, "@" + FIRST.root())).isEqualTo(FIRST.root());
+    }
+
+    @Test
+    void aPodGetsNoRecordIfAnotherMemberReachesTheRegistry() throws Exception {
+        LocalNode node = start();
+        var _ = ring.join(ring.config("n2").more(registry.table(ChangingRegistry.robot("n2"))));
+        ring.awaitSettled();
+        registry.push(APP, "v1", SECOND);
+        registry.rule((exchange, token) -> {
+            boolean fails = !token.login().isEmpty() && !token.host().equals("n2");
+            if (fails) {
+                registry.refuse(exchange, 503, "UNAVAILABLE", "busy");
+            }
+            return fails;
+        });
+
+        assertThatThrownBy(() -> forPod(node, ":v1")).isInstanceOf(CommandFailed.class);
+    }
+
+    @Test
+    void aLimitOfOnlyThePodsLookupDoesNotBypassABlockedManifest() throws Exception {
+        LocalNode node = start();
+        Image index = registry.push(APP, "v2", Image.of(3, true));
+        assertThat(forPod(node, ":v2")).isEqualTo(index.root());
+        registry.fail(Fault.LIMIT_FOR_ANONYMOUS);
+        assertThat(forPod(node, ":v2")).isEqualTo(index.root());
+
+        registry.blocked.add(APP + "@" + index.manifests().getLast().digest());
+
+        assertThatThrownBy(() -> forPod(node, ":v2")).hasMessageContaining("412");
     }
 }

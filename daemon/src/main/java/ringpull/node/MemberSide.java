@@ -18,8 +18,8 @@ import ringpull.cluster.blame.ChunkStatements;
 import ringpull.cluster.blame.Reputation;
 import ringpull.cluster.blame.ReputationFilter;
 import ringpull.cluster.home.HomeAnswers;
-import ringpull.cluster.home.HomeBlobs;
 import ringpull.cluster.home.HomeClient;
+import ringpull.cluster.home.HomeContent;
 import ringpull.cluster.home.HomeNames;
 import ringpull.cluster.home.HomeService;
 import ringpull.cluster.home.SmallBlobs;
@@ -296,7 +296,7 @@ final class MemberSide implements Place {
     }
 
     /** Starts serving blobs, taking part in swarms, and answering as the home of tags and blobs. */
-    void answer(HomeNames names, HomeBlobs blobs, Predicate<Digest> isWithheld, Reputation reputation) {
+    void answer(HomeNames names, HomeContent blobs, Predicate<Digest> isWithheld, Reputation reputation) {
         guarded.withhold(isWithheld);
         control.add(new HomeService(
                 config.ring().cluster(),

@@ -300,6 +300,11 @@ public final class Pauses {
                 .map(Pauses::failure);
     }
 
+    /** Whether such requests have recently been paused, and none has succeeded since. */
+    public boolean followsFailure(RequestKind kind) {
+        return known(kind).findAny().isPresent();
+    }
+
     /** Whether such requests have recently met a server error, and none has succeeded since. */
     public boolean followsServerError(RequestKind kind) {
         return known(kind).anyMatch(pause -> !pause.pause.isRateLimit());

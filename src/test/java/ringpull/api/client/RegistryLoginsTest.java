@@ -44,6 +44,13 @@ class RegistryLoginsTest {
         assertThat(logins.of("r.test")).contains("variable").doesNotContain("file");
         assertThat(logins.of("s.test")).contains("file");
 
+        environment.put(
+                "DOCKER_AUTH_CONFIG",
+                "{'auths': {'r.test': {'auth': 'variable'}, 't.test': {'username': 'variable'}}}".replace('\'', '"'));
+        RegistryLogins ignoredByDocker = new RegistryLogins(environment, warnings::add);
+        assertThat(ignoredByDocker.of("r.test")).contains("file");
+        assertThat(ignoredByDocker.of("t.test")).contains("variable");
+
         environment.put("DOCKER_AUTH_CONFIG", "secret");
         assertThat(new RegistryLogins(environment, warnings::add).of("r.test")).contains("file");
         assertThat(warnings).containsExactly("DOCKER_AUTH_CONFIG is not JSON");

@@ -79,4 +79,19 @@ class HeldTagsTest extends LookupFixture {
 
         assertThat(requests).hasValue(0);
     }
+
+    @Test
+    void aBlockedTagDoesNotWithdrawTheHeldImageThatTheRegistryStillServes() throws Exception {
+        share();
+        renewAfter(0);
+        origin = () -> {
+            origin = () -> OLD;
+            throw new OriginException.Denied("412", OriginException.Extent.REFERENCE);
+        };
+
+        renewAfter(15);
+
+        assertThat(records.own(TAG).orElseThrow().verdict().isRefusal()).isTrue();
+        assertThat(records.isRefused(REPOSITORY, OLD)).isFalse();
+    }
 }

@@ -32,6 +32,11 @@ class SharedTagsTest extends LookupFixture {
         public boolean mayChange() {
             return true;
         }
+
+        @Override
+        public Wait silenceLimit() {
+            return Wait.HUB_SILENCE;
+        }
     }
 
     @Test

@@ -16,7 +16,7 @@ import ringpull.core.limits.Timeouts;
 import ringpull.origin.Pauses;
 
 /** A home that says nothing of what it is not asked about in a test. */
-public class SilentHome implements HomeAnswers, HomeNames, HomeBlobs {
+public class SilentHome implements HomeAnswers, HomeNames, HomeContent {
     @Override
     public TagResolution tag(ImageName tag, boolean mayChange, ResponseWatch watch) throws InterruptedException {
         return NoDigest.UNKNOWN;

@@ -24,7 +24,7 @@ import ringpull.catalog.tag.GatedOrigin;
 import ringpull.catalog.tag.LocalTags;
 import ringpull.catalog.tag.RecordedOrigin;
 import ringpull.catalog.tag.RepositoryAccess;
-import ringpull.cluster.home.HomeBlobs;
+import ringpull.cluster.home.HomeContent;
 import ringpull.cluster.home.SilentHome;
 import ringpull.cluster.peer.GuardedSource;
 import ringpull.core.blob.ByteRange;
@@ -202,7 +202,7 @@ class WithdrawnBlobsTest extends FetchFixture {
         GuardedSource holder = new GuardedSource(store::open, Timeouts.STRETCHED);
         holder.withhold(blobs::isWithheld);
         Digest inMemory = Digest.of(new byte[1]);
-        HomeBlobs home = new PublicHomeAnswers(
+        HomeContent home = new PublicHomeAnswers(
                 new SilentHome() {
                     @Override
                     public Optional<Inline> manifest(Digest asked, Source repository) {

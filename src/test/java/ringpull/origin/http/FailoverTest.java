@@ -104,9 +104,10 @@ class FailoverTest extends HttpFixture {
         "503 404, true, REFUSED",
         "503 429, true, LIMITED",
         "503 429, false, DOWN",
-        "429, false, LIMITED"
+        "429 200, false, FOUND",
+        "429 429, false, LIMITED"
     })
-    void aLookupRepeatsAFirstServerErrorOnce(String replies, boolean hasToken, OriginReply expected) throws Exception {
+    void aLookupRepeatsAFirstFailureOnce(String replies, boolean hasToken, OriginReply expected) throws Exception {
         Iterator<String> statuses = Splitter.on(' ').split(replies).iterator();
 
         assertThat(lookUp(endpoints(nobody()).all(), statuses, hasToken)).isEqualTo(expected);
@@ -119,6 +120,7 @@ class FailoverTest extends HttpFixture {
         var _ = lookUp(origin, List.of("503", "503").iterator(), true);
 
         assertThat(lookUp(origin, List.of("503").iterator(), true)).isEqualTo(OriginReply.DOWN);
+        assertThat(lookUp(origin, List.of("429").iterator(), true)).isEqualTo(OriginReply.LIMITED);
     }
 
     private OriginReply lookUp(Failover<HttpEndpoint> origin, Iterator<String> statuses, boolean hasToken)

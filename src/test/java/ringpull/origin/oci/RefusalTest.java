@@ -159,6 +159,17 @@ class RefusalTest extends HostileFixture {
     }
 
     @Test
+    void aTokenServerCanSayThatTheRepositoryIsGone() throws Exception {
+        Tags tags = tags(registry(NAME, server()));
+        byte[] error = "{\"errors\":[{\"code\":\"NAME_UNKNOWN\"}]}".getBytes(UTF_8);
+
+        handler = withRealm(plain((_, out) -> send(out, 404, error, "Content-Type: application/json"))
+                .url());
+
+        assertThat(resolves(tags, "v1")).isFalse();
+    }
+
+    @Test
     void aBrokenDockerConfigWithdrawsNothing(@TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("config.json"), "{");
         Tags tags = tags(new Config.Registry(

@@ -156,11 +156,13 @@ public final class RegistryLogins {
         return Optional.empty();
     }
 
-    /** Reads the configurations up to the first one that has entries for the registry. As in Docker, the variable comes first. */
+    /** Reads the configurations up to the first one that has entries for the registry. The variable comes first if Docker would use it, and otherwise last. */
     private Login read(String registry) {
         Map<String, Text> sources = new LinkedHashMap<>();
-        variable(VARIABLE).ifPresent(text -> sources.put(VARIABLE, () -> text));
+        Optional<String> variable = variable(VARIABLE);
+        variable.filter(text -> isUsedByDocker(text, registry)).ifPresent(text -> sources.put(VARIABLE, () -> text));
         files().forEach(file -> sources.put(file.toString(), () -> TextFile.read(file, FILE_BYTES_MAX)));
+        variable.ifPresent(text -> sources.putIfAbsent(VARIABLE, () -> text));
         List<CredentialHelper> helpers = new ArrayList<>();
         for (Map.Entry<String, Text> source : sources.entrySet()) {
             try {
@@ -184,13 +186,29 @@ public final class RegistryLogins {
         return new Login("", helpers);
     }
 
+    /** Docker needs the registry's exact key, and rejects any field but {@code auth}. */
+    private static boolean isUsedByDocker(String variable, String registry) {
+        try {
+            JsonNode config = Mapper.JSON.readTree(variable);
+            return config.size() == 1
+                    && config.path("auths").has(dockerKey(registry))
+                    && config.path("auths").valueStream().allMatch(entry -> entry.size() == 1 && entry.has("auth"));
+        } catch (JsonProcessingException e) {
+            return true; // so that the user is warned
+        }
+    }
+
+    private static String dockerKey(String registry) {
+        return registry.equals("docker.io") ? DOCKER_HUB : registry;
+    }
+
     private interface Text {
         String read() throws IOException;
     }
 
     /** As in Docker, an entry of {@code credHelpers} overrides {@code credsStore}, also if it is empty. */
     private static Optional<CredentialHelper> helper(JsonNode config, String registry) {
-        String key = registry.equals("docker.io") ? DOCKER_HUB : registry;
+        String key = dockerKey(registry);
         return entries(config, "credHelpers", registry)
                 .max(Comparator.comparing(entry -> entry.getKey().equals(key)))
                 .map(entry -> new CredentialHelper(entry.getValue().asText(""), entry.getKey()))

@@ -349,7 +349,9 @@ public final class AccessGrants {
             logins.loggedIn(repository);
             return new Answer.Granted(grant);
         } catch (OriginException.Denied e) {
-            accepted.remove(credential);
+            if (e.extent() != OriginException.Extent.REFERENCE) { // otherwise one image is blocked
+                accepted.remove(credential);
+            }
             log.info("{} denies access to {} with this client's credentials", repository, reference);
             throw e;
         } finally {

@@ -23,7 +23,6 @@ import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.RunningTime;
 import ringpull.core.limits.Timeouts;
-import ringpull.core.limits.Wait;
 import ringpull.origin.NextStep;
 import ringpull.origin.NextStep.Login;
 import ringpull.origin.hub.CommitAnswers;
@@ -109,7 +108,7 @@ public final class HubGrants {
         }
         return silent.unlessSilent(
                         new SilentOrigins.Place(Source.Hub.HOST, path.folder()),
-                        Wait.HUB_SILENCE,
+                        path.silenceLimit(),
                         new ResponseWatch(running, NameRequest.HEAD, !path.isFixed(), true),
                         () -> askNow(read),
                         HubGrants::discard)

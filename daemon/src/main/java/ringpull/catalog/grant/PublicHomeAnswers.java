@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.Optional;
 import ringpull.cluster.home.HomeAnswers.Inline;
 import ringpull.cluster.home.HomeAnswers.Piece;
-import ringpull.cluster.home.HomeBlobs;
+import ringpull.cluster.home.HomeContent;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
@@ -12,16 +12,16 @@ import ringpull.core.blob.Source;
 import ringpull.core.limits.Caches;
 
 /** A home's answers without withdrawn content. The member that asks may not know where a blob came from. Thread-safe. */
-public final class PublicHomeAnswers implements HomeBlobs {
+public final class PublicHomeAnswers implements HomeContent {
     private static final int SOURCES_MAX = 16_384;
 
-    private final HomeBlobs home;
+    private final HomeContent home;
     private final PublicBlobs blobs;
 
     /** The repository under which each blob was first sent. A home keeps small blobs and pieces in memory, outside the store. */
     private final Map<Digest, Source> sources = Caches.map(SOURCES_MAX);
 
-    public PublicHomeAnswers(HomeBlobs home, PublicBlobs blobs) {
+    public PublicHomeAnswers(HomeContent home, PublicBlobs blobs) {
         this.home = home;
         this.blobs = blobs;
     }

@@ -221,16 +221,28 @@ public final class TenantPull implements AutoCloseable {
                     failure = e;
                 }
             }
-            Optional<Attestations.Served> last = anonymous.reply().permitsRecord(Recorded.FIXED)
+            Optional<Attestations.Served> ofAnyAge = anonymous.reply().permitsRecord(Recorded.FIXED)
                             && NextStep.after(failure.reply(), atCaller, recorded) == NextStep.USE_RECORD
-                    ? lastVersion()
+                    ? services.attestations.lastOfAnyAge(root())
                     : Optional.empty();
+            if (ofAnyAge.isEmpty()) {
+                throw failure;
+            }
+            Tags.TagOutcome ofNode = services.tags.resolve(
+                    name, new Tags.Asker(Wait.ORIGIN_FAULT_BRIEF, NameRequest.QUICK_HEAD, Login.NONE));
+            Optional<Attestations.Served> last = lastVersion(ofAnyAge.get(), ofNode);
             if (last.isEmpty()) {
                 throw failure;
             }
             access = Access.RECORDED;
             Tags.Earlier earlier = new Tags.Earlier(last.get().age(), "", String.valueOf(anonymous.getMessage()));
-            return walk(last.get().digest(), Optional.of(earlier).filter(_ -> ImageName.isTag(name.reference())));
+            ContentPulls.Pulled manifests =
+                    walk(last.get().digest(), Optional.of(earlier).filter(_ -> ImageName.isTag(name.reference())));
+            if (request.isDownload() && ofNode instanceof Tags.TagOutcome.Resolved root && root.isAnswer()) {
+                services.pulls.check(
+                        manifests, root, true); // this is no outage, so the registry can still block a manifest
+            }
+            return manifests;
         }
 
         private ContentPulls.Pulled walk(Digest root, Optional<Tags.Earlier> earlier)
@@ -276,20 +288,15 @@ public final class TenantPull implements AutoCloseable {
     }
 
     /** The node's own lookup tells whether there is an outage. If it gets an answer, for example from a cache, no other version counts. */
-    private Optional<Attestations.Served> lastVersion() throws InterruptedException {
-        Optional<Attestations.Served> ofAnyAge = services.attestations.lastOfAnyAge(root());
-        if (ofAnyAge.isEmpty()) {
-            return ofAnyAge;
-        }
+    private Optional<Attestations.Served> lastVersion(Attestations.Served ofAnyAge, Tags.TagOutcome now)
+            throws InterruptedException {
         Optional<Attestations.Served> last = services.attestations.last(root());
-        Tags.TagOutcome now = services.tags.resolve(
-                name, new Tags.Asker(Wait.ORIGIN_FAULT_BRIEF, NameRequest.QUICK_HEAD, Login.NONE));
         return switch (now) {
             case Tags.TagOutcome.Resolved current
             when current.isAnswer() -> last.filter(served -> current.digest().equals(served.digest()));
             case Tags.TagOutcome.Unresolved failed
             when !failed.reply().permitsRecord(Recorded.NAME) -> Optional.empty();
-            default -> pinned(ofAnyAge.get()).or(() -> last).filter(served -> !hasMovedSince(served, now));
+            default -> pinned(ofAnyAge).or(() -> last).filter(served -> !hasMovedSince(served, now));
         };
     }
 
@@ -331,7 +338,8 @@ public final class TenantPull implements AutoCloseable {
                     ? current(subject, NameRequest.GET_OF_PART)
                     : services.attestations.confirm(subject, AccessGrants.LASTS);
         } catch (OriginException e) {
-            if (!e.reply().permitsRecord(Recorded.FIXED)
+            Recorded recorded = isListed && e.reason().isRefusal() ? Recorded.NAME : Recorded.FIXED;
+            if (!e.reply().permitsRecord(recorded)
                     || services.attestations.last(subject).isEmpty()) {
                 throw e;
             }

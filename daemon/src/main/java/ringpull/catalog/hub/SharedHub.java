@@ -173,6 +173,11 @@ public final class SharedHub implements Hub {
             }
 
             @Override
+            public Wait silenceLimit() {
+                return path.isFixed() ? Wait.HUB : path.silenceLimit();
+            }
+
+            @Override
             public boolean hasRecord() throws InterruptedException {
                 try {
                     return outage.recall(path).isPresent();

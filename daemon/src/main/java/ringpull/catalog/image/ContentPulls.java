@@ -231,16 +231,22 @@ public final class ContentPulls {
                 resolve(name, new Tags.Asker(Wait.ORIGIN_FAULT, NameRequest.GET, login), checks);
         Pulled pulled = pullManifestsFrom(blobs, name, root.digest(), root.earlier(), platform, progress);
         if (checks) {
-            checkListed(pulled, root);
+            check(pulled, root, false);
         }
         return pulled;
     }
 
-    /** A registry may serve an index and block its manifests. One that it has just sent to this node needs no check. */
-    private void checkListed(Pulled manifests, Tags.TagOutcome.Resolved root) throws PullFailed, InterruptedException {
+    /**
+     * A registry may serve an index and block its manifests. One that it has just sent to this node needs no check.
+     *
+     * @param includesRoot whether the name was resolved without a download
+     */
+    public void check(Pulled manifests, Tags.TagOutcome.Resolved root, boolean includesRoot)
+            throws PullFailed, InterruptedException {
         ImageName name = manifests.image().name();
         List<ImageName> listed = manifests.parts().stream()
-                .filter(end -> end.originBytes() == 0 && !end.part().digest().equals(root.digest()))
+                .filter(end -> end.originBytes() == 0
+                        && (includesRoot || !end.part().digest().equals(root.digest())))
                 .map(end -> new ImageName(name.source(), end.part().digest().toString()))
                 .toList();
         for (Optional<Tags.TagOutcome.Unresolved> refusal : Tasks.results(

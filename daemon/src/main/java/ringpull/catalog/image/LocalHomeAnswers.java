@@ -6,7 +6,7 @@ import org.slf4j.LoggerFactory;
 import ringpull.cluster.home.HomeAnswers;
 import ringpull.cluster.home.HomeAnswers.Inline;
 import ringpull.cluster.home.HomeAnswers.Piece;
-import ringpull.cluster.home.HomeBlobs;
+import ringpull.cluster.home.HomeContent;
 import ringpull.cluster.home.SmallBlobs;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
@@ -20,7 +20,7 @@ import ringpull.store.BlobStore;
 import ringpull.store.StoredBlob;
 
 /** Answers other members as the home of manifests, small blobs, and ranges of larger blobs. */
-public final class LocalHomeAnswers implements HomeBlobs {
+public final class LocalHomeAnswers implements HomeContent {
     private static final Logger log = LoggerFactory.getLogger(LocalHomeAnswers.class);
 
     private final ManifestReader manifests;

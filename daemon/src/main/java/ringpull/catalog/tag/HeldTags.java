@@ -76,8 +76,20 @@ public final class HeldTags {
             var _ = records.found(held.tag, answer, asked);
             return PERIOD;
         } catch (OriginException e) {
-            records.failed(held.tag, e, asked);
+            if (records.failed(held.tag, e, asked).isPresent()) {
+                recheck(new ImageName(held.tag.source(), held.root.toString()));
+            }
             return e.reply() == OriginReply.REFUSED ? PERIOD : AFTER_FAILURE;
+        }
+    }
+
+    /** The registry may have blocked a newer image under the same tag. */
+    private void recheck(ImageName manifest) throws InterruptedException {
+        Instant asked = records.now();
+        try {
+            var _ = records.found(manifest, origin.resolve(manifest.source(), manifest.reference()), asked);
+        } catch (OriginException e) {
+            // The tag's refusal stands for it.
         }
     }
 }

@@ -25,6 +25,7 @@ import ringpull.core.limits.NameRequest;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
+import ringpull.core.limits.Wait;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.store.TagRecords;
@@ -45,6 +46,7 @@ final class Lookups implements AutoCloseable {
     private final Origin origin;
     private final RecordedTags records;
     private final LongSupplier nanoTime;
+    private final Timeouts timeouts;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /** The running lookups of each name, and the latest finished one, in the order of their starts. Guarded by this object's monitor. */
@@ -59,6 +61,7 @@ final class Lookups implements AutoCloseable {
         this.origin = origin;
         this.records = records;
         this.nanoTime = nanoTime;
+        this.timeouts = timeouts;
         this.silent = new SilentOrigins(timeouts);
     }
 
@@ -116,14 +119,29 @@ final class Lookups implements AutoCloseable {
                 }
                 Instant asked = records.now();
                 try {
-                    return records.found(name, origin.resolve(name.source(), name.reference()), asked);
+                    Origin.TagAnswer answer = origin.resolve(name.source(), name.reference());
+                    boolean wasRefused = records.isRefused(name.source(), answer.digest());
+                    TagOutcome found = records.found(name, answer, asked);
+                    if (wasRefused && !watch.request().isDownload()) {
+                        recheck(answer.digest()); // a scanner may refuse only its download
+                    }
+                    return found;
                 } catch (OriginException e) {
-                    records.failed(name, e, asked);
+                    Optional<Digest> named = records.failed(name, e, asked);
+                    if (named.isPresent()) {
+                        recheck(named.get());
+                    }
                     return TagOutcome.Unresolved.of(e);
                 }
             } catch (InterruptedException e) {
                 return TagOutcome.Unresolved.of(OriginException.stopping(e));
             }
+        }
+
+        /** Settles the record of a manifest that this lookup has changed without asking for its download. */
+        private void recheck(Digest manifest) throws InterruptedException {
+            var _ = next(new ImageName(name.source(), manifest.toString()), NameRequest.GET_OF_PART)
+                    .await(timeouts.of(Wait.ORIGIN_FAULT_BRIEF));
         }
     }
 

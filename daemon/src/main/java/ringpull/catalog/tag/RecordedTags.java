@@ -21,6 +21,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
 import ringpull.core.limits.FoldedLog;
+import ringpull.core.limits.ResponseWatch;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
 import ringpull.origin.OriginReply;
@@ -80,10 +81,13 @@ public final class RecordedTags {
     /** Records the origin's answer to a request that began at this time. */
     TagOutcome.Resolved found(ImageName name, Origin.TagAnswer answer, Instant asked) {
         TagRecord record = new TagRecord(answer.digest(), answer.mediaType(), answer.sizeBytes(), asked);
+        boolean endsRefusal = !Verdicts.isTag(name)
+                && isRefused(name.source(), answer.digest())
+                && ResponseWatch.currentRequest().isDownload();
         verdicts.recordIfLatest(name, record);
         if (name.source() instanceof Repository) {
             access.record(name.source(), true);
-            verdicts.announce(name, false);
+            verdicts.announce(name, endsRefusal);
             if (Verdicts.isTag(name)) {
                 served(new ImageName(name.source(), answer.digest().toString()), record);
             }
@@ -99,9 +103,19 @@ public final class RecordedTags {
         }
     }
 
-    /** Records a refusal, and tells the whole ring if that withdraws a digest. Other failures change nothing. */
-    void failed(ImageName name, OriginException failure, Instant asked) {
+    /**
+     * Records a refusal, and tells the whole ring if that withdraws a digest. Other failures change nothing.
+     *
+     * @return the manifest that a blocked tag has last named. It now counts as blocked too, although the tag may have moved
+     */
+    Optional<Digest> failed(ImageName name, OriginException failure, Instant asked) {
         boolean isDenial = failure instanceof OriginException.Denied;
+        Optional<Digest> named = verdicts.find(name)
+                .filter(last -> isDenial
+                        && failure.extent() == OriginException.Extent.REFERENCE
+                        && !last.verdict().isRefusal())
+                .filter(_ -> name.source() instanceof Repository && Verdicts.isTag(name))
+                .map(last -> last.tag().digest());
         if (isDenial) {
             log.warn(
                     "the origin denies {}: {}{}",
@@ -115,6 +129,7 @@ public final class RecordedTags {
         if (failure.extent() != OriginException.Extent.NONE && !isImported(name)) {
             verdicts.refused(name, isDenial, asked);
         }
+        return named;
     }
 
     /** Whether the last answer was a denial of this name's repository, which this node was never allowed to read. */

@@ -62,6 +62,8 @@ public final class SharedTags implements HomeNames, AutoCloseable {
         /** Whether the answer can change, so that it must be to a request that begins now. */
         boolean mayChange();
 
+        Wait silenceLimit();
+
         boolean hasRecord() throws InterruptedException;
     }
 
@@ -103,7 +105,7 @@ public final class SharedTags implements HomeNames, AutoCloseable {
         }
 
         TagOutcome await() throws InterruptedException {
-            Duration limit = timeouts.of(caller.mayChange() ? Wait.HUB_SILENCE : Wait.HUB);
+            Duration limit = timeouts.of(caller.silenceLimit());
             while (true) {
                 boolean isDoubtful = isFailing || watch.silence().compareTo(limit.dividedBy(2)) >= 0;
                 if (isDoubtful && caller.mayChange() && hasRecord()) {

@@ -15,7 +15,7 @@ import ringpull.origin.Pauses;
 
 /**
  * The requests that a home answers directly, without a swarm: tags, manifests and small blobs. The home answers them with its
- * {@link HomeNames} and {@link HomeBlobs}. Blocks; called on virtual threads.
+ * {@link HomeNames} and {@link HomeContent}. Blocks; called on virtual threads.
  *
  * <p>A home sends only small blobs, and ranges for clients that need no more. For these a swarm's messages would cost more than
  * the bytes, while whole large blobs would saturate the home's link.

@@ -76,7 +76,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
     private final HomeClient homes;
     private final LongSupplier nanoClock;
     private final HomeNames names;
-    private final HomeBlobs blobs;
+    private final HomeContent blobs;
 
     /** @param filter decides which members and statements are trusted */
     public HomeService(
@@ -85,7 +85,7 @@ public final class HomeService extends SwarmGrpc.SwarmImplBase {
             HomeClient homes,
             StatementFilter filter,
             HomeNames names,
-            HomeBlobs blobs,
+            HomeContent blobs,
             LongSupplier nanoClock) {
         this.cluster = cluster;
         this.node = node;

@@ -208,7 +208,7 @@ public enum Wait {
     ORIGIN_FAULT(ofMinutes(2)),
     /** A free connection. */
     ORIGIN_POOL(ofSeconds(10)),
-    /** Connecting to one of a host's addresses, and again the TLS handshake. */
+    /** Connecting to one of a host's addresses. The TLS handshake may take twice as long, as it may for containerd. */
     ORIGIN_CONNECT(ofSeconds(5)),
     /** The response headers, and again a small body. */
     ORIGIN_ANSWER(ofSeconds(30)),
@@ -256,9 +256,9 @@ public enum Wait {
 
     // Names and access
 
-    /** A registry's silence, before it counts as an outage. containerd waits 30 s for a response. */
+    /** The silence of a registry or of the hub's API, before it counts as an outage. containerd waits 30 s for a response. */
     REGISTRY_SILENCE(ofSeconds(24)),
-    /** The same for the hub. Loaders wait 10 s. */
+    /** The same for a file at the hub. Loaders wait 10 s. */
     HUB_SILENCE(ofSeconds(9)),
     /** Replaces both for a digest or a commit, if the origin has been silent and has not answered since. */
     KNOWN_SILENCE(ofSeconds(1)),

@@ -64,7 +64,8 @@ final class Connections {
                         .setIdleTimeout(Timeout.of(IDLE_LASTS))
                         .build())
                 .setTlsConfigResolver(_ -> TlsConfig.custom()
-                        .setHandshakeTimeout(Timeout.of(timeouts.of(Wait.ORIGIN_CONNECT)))
+                        .setHandshakeTimeout(
+                                Timeout.of(timeouts.of(Wait.ORIGIN_CONNECT).multipliedBy(2)))
                         .build())
                 .build();
     }

@@ -20,6 +20,7 @@ final class LookupAttempts<T> {
     private final Pauses pauses;
     private final Retry.Call<T, OriginException> request;
     private final boolean hadServerError;
+    private final boolean wasPaused;
     private final List<OriginException> failures = new ArrayList<>();
 
     LookupAttempts(RequestKind kind, ResponseWatch watch, Pauses pauses, Retry.Call<T, OriginException> request) {
@@ -28,6 +29,7 @@ final class LookupAttempts<T> {
         this.pauses = pauses;
         this.request = request;
         this.hadServerError = pauses.followsServerError(kind);
+        this.wasPaused = pauses.followsFailure(kind);
     }
 
     T send() throws OriginException, InterruptedException {
@@ -40,12 +42,12 @@ final class LookupAttempts<T> {
     }
 
     /**
-     * Repeats a first server error once, despite its Retry-After, as containerd does. Otherwise throws the failure that decides.
+     * Repeats a first server error, or a registry's first 429, once, despite its Retry-After, as containerd does. Otherwise throws the failure that decides.
      *
      * @param last what has ended the ordinary attempts; may be a pause
      */
     T afterLast(OriginException last) throws OriginException, InterruptedException {
-        if (!hadServerError && failures.size() == 1 && failures.getFirst().status() >= 500 && mayPass(last)) {
+        if (failures.size() == 1 && isFirst(failures.getFirst().status()) && mayPass(last)) {
             try {
                 return pauses.attemptDespitePause(kind, this::send);
             } catch (OriginException again) {
@@ -61,6 +63,10 @@ final class LookupAttempts<T> {
         // A login may escape a rate limit, unless it needs a token server that does not answer.
         boolean canLogIn = watch.hasToken() || kind.key().requests().countAtHub();
         throw latest(OriginReply.LIMITED, last).filter(_ -> canLogIn).orElse(outage.get());
+    }
+
+    private boolean isFirst(int status) {
+        return status == 429 ? !wasPaused && !kind.key().requests().countAtHub() : status != 0 && !hadServerError;
     }
 
     private static boolean mayPass(OriginException failure) {

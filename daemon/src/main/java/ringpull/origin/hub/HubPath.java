@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Wait;
 
 /**
  * The path and query of a request to a model hub, such as {@code org/model/resolve/main/config.json} or {@code
@@ -119,6 +120,11 @@ public record HubPath(String text) {
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
+    }
+
+    /** The silence after which a record may answer. Loaders have a short timeout only for files. */
+    public Wait silenceLimit() {
+        return isFile() || isFixed() ? Wait.HUB_SILENCE : Wait.REGISTRY_SILENCE;
     }
 
     @Override

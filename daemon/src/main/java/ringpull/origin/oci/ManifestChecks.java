@@ -1,10 +1,12 @@
 package ringpull.origin.oci;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.limits.Caches;
 import ringpull.core.limits.NameRequest;
@@ -31,8 +33,10 @@ final class ManifestChecks {
     /** The repositories whose downloads are not counted. Redirects may lead each one to another host. */
     private final Set<Repository> uncounted = Caches.set(REPOSITORIES_MAX);
 
-    /** The last answer for each of the other repositories. */
-    private final Map<Repository, TagAnswer> counted;
+    /** The last answer for each of the other repositories, by the credentials that received it. */
+    private final Map<Asker, TagAnswer> counted;
+
+    private record Asker(Repository repository, Optional<Digest> client) {}
 
     /** Sends requests for a manifest, and reads the answer from their responses. */
     interface Reader {
@@ -46,14 +50,24 @@ final class ManifestChecks {
     /**
      * Asks as {@link ResponseWatch#currentRequest} requires. After any failure of the GET but a refusal, the HEAD decides.
      *
+     * @param authorization the header of a client, which may be empty; absent for this node's own request
      * @param head sends a HEAD, and a GET only if the response to that is of no use
      */
-    TagAnswer check(Repository repository, String reference, HttpContent.Get manifest, Reader head, Reader get)
+    TagAnswer check(
+            Repository repository,
+            String reference,
+            Optional<String> authorization,
+            HttpContent.Get manifest,
+            Reader head,
+            Reader get)
             throws OriginException, InterruptedException {
         NameRequest request = ResponseWatch.currentRequest();
-        TagAnswer last = counted.get(repository);
+        Asker asker =
+                new Asker(repository, authorization.map(header -> Digest.of(header.getBytes(StandardCharsets.UTF_8))));
+        TagAnswer last = counted.get(asker);
         if (request == NameRequest.GET_AFTER_HEAD
                 && last != null
+                && !uncounted.contains(repository)
                 && last.digest().toString().equals(reference)) {
             return last;
         }
@@ -62,7 +76,7 @@ final class ManifestChecks {
         if (!request.isDownload() || !uncounted.contains(repository)) {
             answer = Optional.of(head.read(watched));
             if (!uncounted.contains(repository)) {
-                counted.put(repository, answer.get());
+                counted.put(asker, answer.get());
                 return answer.get();
             }
             if (!request.isDownload() || watched.hasDownloaded) {
@@ -106,7 +120,6 @@ final class ManifestChecks {
             } else if (!hasDownloaded
                     && reached.answer().status() == 200) { // a GET may have been redirected to storage
                 uncounted.add(repository);
-                counted.remove(repository);
             }
             return reached;
         }

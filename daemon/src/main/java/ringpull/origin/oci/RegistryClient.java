@@ -126,6 +126,7 @@ final class RegistryClient {
                         .check(
                                 repository,
                                 tag,
+                                Optional.empty(),
                                 manifest(endpoint, repository, tag),
                                 manifest -> named(manifest, tag, endpoint),
                                 manifest -> downloaded(manifest, tag, endpoint)));

@@ -245,6 +245,7 @@ final class RegistryForClients {
                 .check(
                         repository,
                         reference,
+                        Optional.of(authorization),
                         get(registry, repository, ContentKind.MANIFEST, reference, authorization),
                         RegistryClient::tagAnswer,
                         RegistryClient::downloaded);

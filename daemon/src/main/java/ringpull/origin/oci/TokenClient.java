@@ -64,13 +64,15 @@ final class TokenClient {
         }
     }
 
-    /** A 404 from a token server does not refer to a tag, so it counts as an outage. */
+    /** A 404 from a token server counts as an outage, unless it says that the repository does not exist. */
     private static OriginException failure(HttpAnswer answer, String scope) throws InterruptedException {
+        boolean isForeign = RegistryErrors.isForeign(answer);
         OriginException failure = answer.failure("a token for " + scope);
-        if (failure instanceof OriginException.NotFound) {
+        if (failure instanceof OriginException.NotFound
+                && !failure.explanation().code().equals("NAME_UNKNOWN")) {
             return new OriginException.Unreachable(String.valueOf(failure.getMessage()));
         }
-        return RegistryErrors.isForeign(answer) ? failure.inconclusive() : failure;
+        return isForeign ? failure.inconclusive() : failure;
     }
 
     /** Follows redirects on the same host, and to other hosts only if the request has no credentials. */

@@ -125,9 +125,9 @@ record HubExchange(
     private Answer askInTime() throws InterruptedException {
         Timeouts timeouts = exchange.context().timeouts();
         if (request.client().keepAlive() != Loader.KeepAlive.HEADERS) {
-            long nanos = hub.grants().hasEarlier(request.read())
-                    ? Math.max(
-                            exchange.leftNanos(), timeouts.nanos(Wait.HUB_SILENCE) + timeouts.nanos(Wait.HOME_RECALL))
+            Wait limit = request.path().silenceLimit();
+            long nanos = limit != Wait.HUB_SILENCE || hub.grants().hasEarlier(request.read())
+                    ? Math.max(exchange.leftNanos(), timeouts.nanos(limit) + timeouts.nanos(Wait.HOME_RECALL))
                     : exchange.leftNanos();
             return inTime(() -> hub.grants().ask(request.read()), nanos, Optional.empty());
         }

@@ -158,7 +158,7 @@ final class NameCheck {
     private Result afterLimit(TagOutcome.Unresolved limit) throws Refusal, InterruptedException {
         waitLonger();
         if (hasFallback()) {
-            boolean logsInHere = RegistryClientKind.of(exchange.userAgent()) == RegistryClientKind.CONTAINERD;
+            boolean logsInHere = RegistryClientKind.logsInAtMirror(exchange.userAgent());
             AccessGrants.Answer answer = inTime(() -> grants.checkLimit(name, request, credentials, logsInHere));
             if (!(answer instanceof AccessGrants.Answer.Refused refused)) {
                 return new Result.ForClient(answer);

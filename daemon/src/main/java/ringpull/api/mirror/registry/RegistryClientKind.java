@@ -7,7 +7,6 @@ import java.util.stream.Stream;
 
 /** The clients of a registry, as far as they read the mirror's responses differently. */
 enum RegistryClientKind {
-    /** The only one that logs in at a mirror. */
     CONTAINERD("containerd/"),
     DOCKER("docker/"),
     /** podman, CRI-O, skopeo and buildah, which share the library containers/image. */
@@ -25,6 +24,11 @@ enum RegistryClientKind {
                 .filter(kind -> kind.agents.stream().anyMatch(userAgent::startsWith))
                 .findFirst()
                 .orElse(OTHER);
+    }
+
+    /** Only containerd does. nerdctl is built from its library, whose version ends in {@code +unknown}, and gives a mirror no login. */
+    static boolean logsInAtMirror(String userAgent) {
+        return of(userAgent) == CONTAINERD && !userAgent.endsWith("+unknown");
     }
 
     static RegistryClientKind of(HttpRequest request) {

@@ -7,7 +7,7 @@ import ringpull.core.blob.Digest;
 import ringpull.core.blob.Source;
 
 /** This node's side of the {@link HomeAnswers} about content, which it reads from its store or from the origin. Blocks. */
-public interface HomeBlobs {
+public interface HomeContent {
     /** Reads a manifest as its home. Empty if it is missing or too large. */
     Optional<HomeAnswers.Inline> manifest(Digest digest, Source source) throws InterruptedException;
 
