@@ -242,6 +242,21 @@ class ManifestChecksTest extends ChangingRegistryFixture {
     }
 
     @Test
+    void aBlockedPublicImageIsNotCalledPrivate() throws Exception {
+        LocalNode node = start();
+        assertThat(pull(node, APP, "v1")).isPresent();
+        registry.rule((exchange, _) -> {
+            registry.refuse(exchange, 412, "DENIED", "blocked");
+            return true;
+        });
+
+        ModelledClient.Response refusal =
+                through(node, Kind.CONTAINERD, false).send(node.mirror(), "GET", APP, "manifests/" + PLATFORM);
+
+        assertThat(refusal.body()).contains("answered 412").doesNotContain("private");
+    }
+
+    @Test
     void aBlockedPrivateManifestIsNoExpiredToken() throws Exception {
         LocalNode node = start();
         registry.privateRepositories.add(APP);

@@ -117,7 +117,11 @@ public final class AccessGrants {
 
     /** Like {@link #isPrivate}, but false if this node may read the repository. Its clients then log in only while it meets a rate limit. */
     public boolean isClosed(Repository repository, Optional<String> authorization) {
-        return isPrivate(repository, authorization) && access.status(repository) != RepositoryAccess.Status.ALLOWED;
+        return isPrivate(repository, authorization) && !isOpenToNode(repository);
+    }
+
+    public boolean isOpenToNode(Repository repository) {
+        return access.status(repository) == RepositoryAccess.Status.ALLOWED;
     }
 
     /**
@@ -273,7 +277,7 @@ public final class AccessGrants {
             (answer instanceof Answer.Refused ? obstacles : challenges).put(repository, answer);
         }
         if (answer instanceof Answer.Refused(Reason _, String why, var _)) {
-            if (access.status(repository) != RepositoryAccess.Status.ALLOWED) { // otherwise one image is blocked
+            if (!isOpenToNode(repository)) { // otherwise one image is blocked
                 logins.turnedAway(repository, why);
             }
         } else {

@@ -30,7 +30,6 @@ import ringpull.catalog.publish.record.RecordCodec;
 import ringpull.catalog.publish.record.RecordFiles;
 import ringpull.catalog.tag.Tags.Earlier;
 import ringpull.catalog.tag.Tags.TagOutcome;
-import ringpull.catalog.tag.Tags;
 import ringpull.cluster.records.SharedRecords;
 import ringpull.cluster.ring.Member;
 import ringpull.cluster.ring.MemberId;

@@ -90,7 +90,13 @@ final class NameCheck {
     private Result afterFailure(TagOutcome.Unresolved failure) throws Refusal, InterruptedException {
         if (failure.reply().permitsLogin()) {
             if (failure.reason() == Reason.DENIED) {
-                return askForClient();
+                Result.ForClient result = askForClient();
+                // No login can help, and the repository is not private, so the node's own refusal names the cause.
+                return result.answer() instanceof AccessGrants.Answer.Refused
+                                && credentials.isEmpty()
+                                && grants.isOpenToNode(name.repository())
+                        ? new Result.ForClient(new AccessGrants.Answer.Refused(Reason.DENIED, failure.detail()))
+                        : result;
             }
             if (failure.reply() == OriginReply.LIMITED && tags.hasRecord(name)) {
                 return afterLimit(failure);
