@@ -92,7 +92,7 @@ class UsedFoldersTest extends FolderFixture {
 
     @Test
     void theRecordOfPrivateFilesIsClosed() throws Exception {
-        publish(Map.of("weights", "1"));
+        publish(Map.of("config", "1", "weights", "1"));
         pull(POLICY);
         Files.setAttribute(to.resolve("weights"), "unix:mode", 0600);
 
@@ -100,6 +100,48 @@ class UsedFoldersTest extends FolderFixture {
 
         assertThat((int) Files.getAttribute(to.resolve(Bookkeeping.state(POLICY)), "unix:mode") & 077)
                 .isZero();
+    }
+
+    @Test
+    void theListOfAPrivateVersionIsClosed() throws Exception {
+        publish(Map.of("config", "1", "weights", "1"));
+        pull(POLICY, "--atomic");
+        Files.setAttribute(to.resolve("weights"), "unix:mode", 0600);
+
+        pull(POLICY, "--atomic");
+
+        assertThat((int) Files.getAttribute(Path.of(to.toRealPath() + ".files"), "unix:mode") & 077)
+                .isZero();
+    }
+
+    @Test
+    void aLinkInPlaceOfAVersionIsNotFollowed() throws Exception {
+        String digits = publish(Map.of("a", "1")).substring("sha256:".length());
+        Path outside = Files.createDirectory(temp.resolve("outside"));
+        Path version =
+                Files.createDirectories(to.resolveSibling(".policy.versions")).resolve("000000001-" + digits);
+        Files.createSymbolicLink(version, outside);
+        Files.createFile(Path.of(version + ".files"));
+        Files.createSymbolicLink(to, to.resolveSibling("").relativize(version));
+
+        pull(POLICY, "--atomic");
+
+        assertThat(content(to)).containsOnlyKeys("a");
+        assertThat(outside).isEmptyDirectory();
+    }
+
+    @Test
+    void theCompiledFileOfALinkGoesWhenItsTargetChanges() throws Exception {
+        Path tree = write(temp.resolve("tree"), Map.of("pkg/impl.py", "1"));
+        Files.createSymbolicLink(tree.resolve("pkg/mod.py"), Path.of("impl.py"));
+        add(tree, "--name", POLICY);
+        pull(POLICY);
+        write(to, Map.of(COMPILED, "c"));
+        add(write(tree, Map.of("pkg/impl.py", "2")), "--name", POLICY);
+
+        pull(POLICY);
+
+        assertThat(to.resolve(COMPILED)).doesNotExist();
     }
 
     @ParameterizedTest
@@ -112,13 +154,14 @@ class UsedFoldersTest extends FolderFixture {
             add(tree, "--name", POLICY);
             pull(POLICY);
             if (!Files.exists(backup)) {
-                Files.createLink(backup, to.resolve("a.py"));
+                Files.setAttribute(Files.createLink(backup, to.resolve("a.py")), "unix:mode", 0660);
             }
         }
 
         assertThat(Files.getLastModifiedTime(to.resolve("a.py")).toMillis()).isEqualTo(2_000_000);
         assertThat(Files.getLastModifiedTime(backup).toMillis()).isEqualTo(1_000_000);
         assertThat(to.resolve("a.py")).hasSameBinaryContentAs(backup);
+        assertThat(Files.getPosixFilePermissions(to.resolve("a.py"))).isEqualTo(Files.getPosixFilePermissions(backup));
     }
 
     @ParameterizedTest

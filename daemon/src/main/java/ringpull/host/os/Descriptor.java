@@ -405,6 +405,11 @@ public final class Descriptor implements AutoCloseable {
                 .anyMatch(name -> LIBC.fgetxattr(number, name, new byte[1], 0) >= 0);
     }
 
+    /** Returns whether it has a POSIX ACL beyond its mode. */
+    public boolean hasAcl() {
+        return LIBC.fgetxattr(number, "system.posix_acl_access", new byte[1], 0) >= 0;
+    }
+
     /** Drops the file from the page cache, except for pages that are dirty or mapped. */
     public void dropCache() {
         LIBC.posix_fadvise(number, 0, 0, POSIX_FADV_DONTNEED);

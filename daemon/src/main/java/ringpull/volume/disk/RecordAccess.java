@@ -6,7 +6,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import ringpull.host.os.Descriptor;
+import ringpull.host.os.Inode;
 
 /**
  * Sets the permissions of the directories that {@code pull --to} keeps in a folder. All users who may write the folder need them. But a
@@ -50,8 +52,17 @@ public final class RecordAccess {
         }
     }
 
-    /** Closes an existing directory to the users who cannot read a file, if this user may change it. */
-    public static void restrict(Descriptor directory, Path file) {
+    /** Closes an existing record to the users who cannot read all of these files, if this user may change it. */
+    public static void restrict(Descriptor record, Stream<Path> files) {
+        files.flatMap(file -> Inode.behind(file)
+                        .map(inode ->
+                                Map.entry(file, Integer.bitCount(inode.status().mode() & (GROUP_READS | OTHERS_READ))))
+                        .stream())
+                .min(Map.Entry.comparingByValue())
+                .ifPresent(closed -> restrict(record, closed.getKey()));
+    }
+
+    static void restrict(Descriptor directory, Path file) {
         try {
             Map<String, Object> model = Files.readAttributes(file, ATTRIBUTES);
             Map<String, Object> own = Files.readAttributes(directory.path(), ATTRIBUTES);

@@ -26,12 +26,20 @@ enum SyncRule {
         try {
             return switch (folder.fileSystemType()) {
                 case XFS_TYPE -> JOURNAL;
-                case EXT_TYPE -> ofExt4(EXT4.resolve(nameOf(FileStatus.device(folder))));
+                case EXT_TYPE -> ofExt4(folder);
                 case OVERLAY_TYPE -> UNKNOWN;
                 default -> EACH_FILE;
             };
         } catch (IOException e) {
             return UNKNOWN;
+        }
+    }
+
+    private static SyncRule ofExt4(Descriptor folder) {
+        try {
+            return ofExt4(EXT4.resolve(nameOf(FileStatus.device(folder))));
+        } catch (IOException e) {
+            return NO_JOURNAL; // a container hides the details, and this rule syncs the most
         }
     }
 

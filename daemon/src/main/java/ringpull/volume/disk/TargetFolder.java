@@ -81,6 +81,22 @@ public final class TargetFolder implements AutoCloseable {
         return new TargetFolder(folder, Descriptor.openFolder(folder));
     }
 
+    /** Like {@link #open}, but fails if the path is a symbolic link. */
+    public static TargetFolder openItself(Path folder) throws IOException {
+        Files.createDirectories(folder.toAbsolutePath());
+        return new TargetFolder(folder, Descriptor.openFolderItself(folder));
+    }
+
+    /** Opens one of its entries as a target of its own, and creates it if it is missing. It follows no link. */
+    public TargetFolder below(String name) throws IOException {
+        forgetFolders();
+        try {
+            return new TargetFolder(displayPath.resolve(name), enter(new RelativePath(name)));
+        } finally {
+            forgetFolders(); // the caller may rename it
+        }
+    }
+
     /** The path as the user entered it. */
     public Path displayPath() {
         return displayPath;
@@ -205,10 +221,15 @@ public final class TargetFolder implements AutoCloseable {
     /** Creates a symbolic link in an entered folder. A link cannot be synced by itself. */
     public Path createLink(Path there, Path to) throws IOException {
         Path link = Files.createSymbolicLink(there, to);
+        syncLinksLater();
+        return link;
+    }
+
+    /** Has the next {@link #sync} cover symbolic links. A command that was killed may have left one without a sync. */
+    public void syncLinksLater() {
         if (rule == SyncRule.NO_JOURNAL) {
             hasUnsyncedLinks = true;
         }
-        return link;
     }
 
     /**

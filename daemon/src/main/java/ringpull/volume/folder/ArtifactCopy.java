@@ -86,26 +86,30 @@ public final class ArtifactCopy implements AutoCloseable {
      * @param store the daemon's folder of blobs
      */
     public ArtifactCopy(Path folder, Path store, Progress progress) throws IOException {
-        this(folder, store, progress, Optional.empty(), true);
+        this(open(folder), store, progress, Optional.empty(), true);
     }
 
-    /** For one of several folders that share a record. */
-    ArtifactCopy(Path folder, Path store, Progress progress, Optional<CopyRecord> record) throws IOException {
-        this(folder, store, progress, record, false);
+    /** For one of several folders that share a record. It closes the folder. */
+    ArtifactCopy(TargetFolder target, Path store, Progress progress, Optional<CopyRecord> record) {
+        this(target, store, progress, record, false);
     }
 
-    private ArtifactCopy(Path folder, Path store, Progress progress, Optional<CopyRecord> record, boolean opensRecord)
-            throws IOException {
-        try {
-            target = TargetFolder.open(folder);
-        } catch (IOException e) {
-            throw FileProblem.writing(folder, e);
-        }
+    private ArtifactCopy(
+            TargetFolder target, Path store, Progress progress, Optional<CopyRecord> record, boolean opensRecord) {
+        this.target = target;
         ownRecord = opensRecord ? CopyRecord.open(target) : Optional.empty();
         writer = new LayerWriter(target, record.or(() -> ownRecord));
         existing = writer.existing();
         this.store = store;
         this.progress = progress;
+    }
+
+    private static TargetFolder open(Path folder) throws IOException {
+        try {
+            return TargetFolder.open(folder);
+        } catch (IOException e) {
+            throw FileProblem.writing(folder, e);
+        }
     }
 
     /** Whether a folder has an entry with a file's name. */

@@ -2,10 +2,10 @@ package ringpull.volume.folder;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import com.google.common.collect.Iterables;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
@@ -27,7 +27,9 @@ import ringpull.core.blob.Digest;
 import ringpull.core.files.FileProblem;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.Processes;
+import ringpull.volume.disk.RecordAccess;
 import ringpull.volume.disk.TargetFolder;
+import ringpull.volume.disk.UnnamedFile;
 import ringpull.volume.list.ArtifactLayers;
 import ringpull.volume.list.RelativePath;
 import ringpull.volume.record.CopyRecord;
@@ -45,6 +47,7 @@ public final class AtomicFolder implements AutoCloseable {
     private static final int NUMBER_DIGITS = 9;
     private static final String PARTIAL = ".partial";
     private static final String LIST = ".files";
+    private static final int LIST_MODE = 0666;
     private static final String NEXT_LINK = "next";
 
     private final Path link;
@@ -63,7 +66,7 @@ public final class AtomicFolder implements AutoCloseable {
         this.link = link.toAbsolutePath();
         directory = directory(link);
         try {
-            versions = TargetFolder.open(directory);
+            versions = TargetFolder.openItself(directory);
         } catch (IOException e) {
             throw FileProblem.writing(directory.resolveSibling(""), e);
         }
@@ -144,10 +147,20 @@ public final class AtomicFolder implements AutoCloseable {
         return Path.of(String.valueOf(directory(link).getFileName()), version);
     }
 
+    /** Other users may be able to write the directory, so every change goes through its descriptor, and follows no link. */
+    private Path entry(String name) {
+        return versions.path().resolve(name);
+    }
+
+    private boolean isFolder(String name) {
+        return Files.isDirectory(entry(name), NOFOLLOW_LINKS);
+    }
+
     /** The folder of the current version, if that is this one and lacks no file. */
     public Optional<Path> find(Digest id) {
-        Optional<String> name =
-                current(link).filter(version -> idOf(directory, version).equals(id.toString()));
+        Optional<String> name = current(link)
+                .filter(this::isFolder)
+                .filter(version -> idOf(directory, version).equals(id.toString()));
         try {
             return name.isPresent() && listing(directory.resolve(name.get())).containsAll(list(name.get()))
                     ? name.map(directory::resolve)
@@ -160,7 +173,20 @@ public final class AtomicFolder implements AutoCloseable {
     /** Opens a folder from {@link #find}, to compare its files. The caller closes the result. */
     public ArtifactCopy open(Path version, Path store, ArtifactCopy.Progress progress) throws IOException {
         record.ifPresent(CopyRecord::load);
-        return new ArtifactCopy(version, store, progress, record);
+        String name = String.valueOf(version.getFileName());
+        restrictList(name, entry(name));
+        return new ArtifactCopy(versions.below(name), store, progress, record);
+    }
+
+    /** The list has the whole digest, so it is as private as the most private entry of its version. */
+    private void restrictList(String name, Path version) {
+        try (Descriptor list = Descriptor.openItself(entry(name + LIST))) {
+            if (list.isFile() && (int) Files.getAttribute(list.path(), "unix:nlink") == 1) {
+                RecordAccess.restrict(list, tree(version).stream().filter(path -> !Files.isSymbolicLink(path)));
+            }
+        } catch (IOException e) {
+            // This user cannot read all of it, and so cannot change it either.
+        }
     }
 
     /**
@@ -204,11 +230,11 @@ public final class AtomicFolder implements AutoCloseable {
      */
     public ArtifactCopy stage(Digest id, Path store, ArtifactCopy.Progress progress) throws IOException {
         List<Path> sources = new ArrayList<>();
-        current(link).map(directory::resolve).ifPresent(sources::add);
+        current(link).filter(this::isFolder).map(this::entry).ifPresent(sources::add);
         boolean resumes = false;
         for (String name : versions(PARTIAL)) {
-            if (!resumes && id.hex().startsWith(name.substring(NUMBER_DIGITS + 1))) {
-                resumes = sources.add(directory.resolve(name + PARTIAL));
+            if (!resumes && isFolder(name + PARTIAL) && id.hex().startsWith(name.substring(NUMBER_DIGITS + 1))) {
+                resumes = sources.add(entry(name + PARTIAL));
             } else {
                 removePartial(name);
             }
@@ -220,7 +246,7 @@ public final class AtomicFolder implements AutoCloseable {
                 .orElse(0);
         staged = String.format(Locale.ROOT, "%09d-%s", last + 1, id.hex().substring(0, ID_DIGITS));
         stagedId = id.toString();
-        return new ArtifactCopy(directory.resolve(staged + PARTIAL), store, progress, record).reusing(sources);
+        return new ArtifactCopy(versions.below(staged + PARTIAL), store, progress, record).reusing(sources);
     }
 
     /**
@@ -232,16 +258,20 @@ public final class AtomicFolder implements AutoCloseable {
      */
     public void commit(int keep, boolean hasTimes, Consumer<String> warnings) throws IOException {
         Optional<String> previous = current(link);
-        Path partial = directory.resolve(staged + PARTIAL);
+        Path partial = entry(staged + PARTIAL);
         Set<String> files = listing(partial);
         boolean isNew = previous.isEmpty() || !hasSameFiles(previous.get(), partial, files, hasTimes);
         if (isNew) {
-            TargetFolder.sync(
-                    Files.write(directory.resolve(staged + LIST), Iterables.concat(List.of(stagedId), files)));
+            try (Descriptor top = versions.enter(RelativePath.TOP);
+                    UnnamedFile list = UnnamedFile.in(top, LIST_MODE)) {
+                list.write(StandardCharsets.UTF_8.encode(stagedId + "\n" + String.join("\n", files) + "\n"));
+                list.replace(staged + LIST);
+            }
+            restrictList(staged, partial);
             versions.checkLock();
-            Files.move(partial, directory.resolve(staged), StandardCopyOption.ATOMIC_MOVE);
-            Files.deleteIfExists(directory.resolve(NEXT_LINK));
-            Path next = versions.createLink(directory.resolve(NEXT_LINK), target(link, staged));
+            Files.move(partial, entry(staged), StandardCopyOption.ATOMIC_MOVE);
+            Files.deleteIfExists(entry(NEXT_LINK));
+            Path next = versions.createLink(entry(NEXT_LINK), target(link, staged));
             versions.sync();
             versions.checkLock();
             check(link);
@@ -298,10 +328,10 @@ public final class AtomicFolder implements AutoCloseable {
 
     private void removePartial(String name) throws IOException {
         versions.checkLock();
-        try (Descriptor partial = Descriptor.openFolderItself(directory.resolve(name + PARTIAL))) {
+        try (Descriptor partial = Descriptor.openFolderItself(entry(name + PARTIAL))) {
             empty(partial);
         }
-        Files.delete(directory.resolve(name + PARTIAL));
+        Files.delete(entry(name + PARTIAL));
     }
 
     /** Follows no link, even if one replaces a folder meanwhile. */
@@ -338,14 +368,14 @@ public final class AtomicFolder implements AutoCloseable {
                     continue;
                 }
                 versions.checkLock();
-                removeListed(folder, list(name));
+                remove(name, list(name));
             }
-            Files.deleteIfExists(directory.resolve(name + LIST));
+            Files.deleteIfExists(entry(name + LIST));
         }
         for (String name : versions("")) {
             Path folder = directory.resolve(name);
             if (!Files.exists(directory.resolve(name + LIST)) && hasOnlyBytecode(folder) && !isInUse(folder)) {
-                removeListed(folder, listing(folder));
+                remove(name, listing(folder));
             }
         }
     }
@@ -370,15 +400,28 @@ public final class AtomicFolder implements AutoCloseable {
         return Processes.use(folder);
     }
 
-    private void removeListed(Path folder, Set<String> listed) throws IOException {
-        for (Path path : tree(folder).reversed()) {
-            try {
-                if (path.equals(folder) || listed.contains(line(folder, path)) || isBytecode(folder, path)) {
-                    delete(path);
+    private void remove(String version, Set<String> listed) throws IOException {
+        removeListed(entry(version), RelativePath.TOP, listed);
+    }
+
+    /** Follows no link, as {@link #empty}. */
+    private void removeListed(Path there, RelativePath path, Set<String> listed) throws IOException {
+        if (Files.isDirectory(there, NOFOLLOW_LINKS)) {
+            try (Descriptor folder = Descriptor.openFolderItself(there)) {
+                for (String name : TargetFolder.names(folder.path())) {
+                    removeListed(
+                            folder.path().resolve(name),
+                            new RelativePath(path.isTop() ? name : path + "/" + name),
+                            listed);
                 }
-            } catch (DirectoryNotEmptyException e) {
-                TargetFolder.sync(path); // The user has added or changed a file, which stays.
             }
+        }
+        try {
+            if (path.isTop() || listed.contains(line(there, path.text())) || Bytecode.isCacheOrFolder(path, there)) {
+                delete(there);
+            }
+        } catch (DirectoryNotEmptyException e) {
+            TargetFolder.sync(there); // The user has added or changed a file, which stays.
         }
     }
 
@@ -401,13 +444,13 @@ public final class AtomicFolder implements AutoCloseable {
     private static Set<String> listing(Path folder) throws IOException {
         Set<String> lines = new HashSet<>();
         for (Path path : tree(folder)) {
-            lines.add(line(folder, path));
+            lines.add(line(path, folder.relativize(path).toString()));
         }
         return lines;
     }
 
-    private static String line(Path folder, Path path) throws IOException {
-        return (Files.isRegularFile(path, NOFOLLOW_LINKS) ? Files.size(path) + " " : "- ") + folder.relativize(path);
+    private static String line(Path there, String name) throws IOException {
+        return (Files.isRegularFile(there, NOFOLLOW_LINKS) ? Files.size(there) + " " : "- ") + name;
     }
 
     /** Each folder comes before its entries. */

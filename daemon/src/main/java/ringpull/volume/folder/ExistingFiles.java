@@ -19,6 +19,9 @@ import ringpull.volume.record.FileDigests;
 
 /** Compares layers with what a folder has, and with the files that it could link. It changes no file. Thread-safe. */
 final class ExistingFiles {
+    /** Programs compare the mtimes of sources and libraries. A larger file is data, whose time is not worth a second copy. */
+    static final long TIMED_BYTES_MAX = 64L << 20;
+
     private final TargetFolder target;
     private final FileDigests digests;
 
@@ -107,6 +110,7 @@ final class ExistingFiles {
         }
         if (layer.form() == Form.LINK && there.isPresent()) {
             target.visit(path.orElseThrow().parent());
+            target.syncLinksLater();
             return isLink(there.get(), layer) ? Kind.SAME : Kind.OTHER;
         }
         if (layer.isEmptyFolder() && path.filter(target::isFolder).isPresent()) {
@@ -179,6 +183,12 @@ final class ExistingFiles {
                         .flatMap(file -> linkable(layer.withDigest(first.digest), file)));
     }
 
+    private static boolean needsOwnTime(ArtifactLayer layer) {
+        return layer.original().identity().isPresent()
+                ? WriteQueue.isSmall(layer)
+                : layer.part().sizeBytes() <= TIMED_BYTES_MAX;
+    }
+
     /** A link shares its mtime with a version that may be in use. Only for a large file is that better than a new copy. */
     private Optional<Linkable> linkable(ArtifactLayer layer, Path file) {
         try {
@@ -189,7 +199,7 @@ final class ExistingFiles {
             if (status == null
                     || !layer.hasExecutableBitOf(status.mode())
                     || !layer.original().allows(file, layer.mode())
-                    || (WriteQueue.isSmall(layer) && !layer.original().hasTime(status.modified()))) {
+                    || (needsOwnTime(layer) && !layer.original().hasTime(status.modified()))) {
                 return Optional.empty();
             }
             Optional<Digest> digest = recorded(layer, file);

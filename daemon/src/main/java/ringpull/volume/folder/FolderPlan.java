@@ -133,9 +133,15 @@ record FolderPlan(List<Step> steps, boolean isIndependent) {
                 .toList();
     }
 
-    /** The paths that get new content. */
+    boolean changesTimes() {
+        return where(Kind.OTHER_TIME::equals).findAny().isPresent();
+    }
+
+    /** The paths that may get new content. A link does so with its target. */
     Stream<RelativePath> changes() {
-        return where(kind -> kind == Kind.NOTHING || kind == Kind.REPLACEABLE || kind == Kind.LINKABLE)
+        return steps.stream()
+                .filter(step ->
+                        step.layer.form() == Form.LINK || (!step.kind().hasContent() && step.kind() != Kind.UNKNOWN))
                 .flatMap(step -> step.path().stream());
     }
 

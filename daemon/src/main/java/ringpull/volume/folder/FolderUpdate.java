@@ -134,18 +134,19 @@ public final class FolderUpdate {
             throws IOException, InterruptedException {
         PackReader reader = new PackReader(source);
         FolderPlan plan = copy.plan(entries, reader);
-        if (!plan.isComplete()) {
+        // A time is changed only with the lock, because another command may be writing another version.
+        if (!plan.isComplete() || (plan.changesTimes() && Files.isWritable(target.path()))) {
             return Optional.empty();
         }
-        Optional<Path> file = entries.stream()
-                .filter(entry -> entry.layer().form() == Form.FILE)
-                .findFirst()
-                .flatMap(entry -> target.find(RelativePath.parse(entry.name())));
-        if (file.isPresent()) {
-            record.restrictTo(file.get());
-        }
+        restrictRecord(entries);
         target.syncLater(new RelativePath(Bookkeeping.state(name)));
         return Optional.of(copy.carryOut(plan, reader));
+    }
+
+    private void restrictRecord(List<Entry> entries) throws IOException {
+        record.restrictTo(entries.stream()
+                .filter(entry -> entry.layer().form() == Form.FILE)
+                .flatMap(entry -> RelativePath.ofEntry(entry.name()).flatMap(target::locate).stream()));
     }
 
     private boolean isPresent(ArtifactLayer layer, RelativePath path) throws IOException {
@@ -192,6 +193,7 @@ public final class FolderUpdate {
         List<PlacedLayer> placed = write(entries, new PackReader(source));
         if (placed.stream().noneMatch(layer -> layer.state().isFailure())) {
             removeOwned(path -> !wanted.containsKey(path));
+            restrictRecord(entries);
             record.complete(written, root, isPacked);
         }
         return Optional.of(placed);

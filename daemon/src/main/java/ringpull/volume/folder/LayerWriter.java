@@ -17,6 +17,7 @@ import ringpull.core.files.FileProblem;
 import ringpull.core.manifest.ContentPart;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.FileStatus;
+import ringpull.host.os.Mounts;
 import ringpull.volume.disk.FreeSpace;
 import ringpull.volume.disk.TargetFolder;
 import ringpull.volume.disk.UnnamedFile;
@@ -237,13 +238,13 @@ final class LayerWriter {
                     path,
                     bytes,
                     progress,
-                    found.kind() == Kind.REPLACEABLE || isCache ? existing::isReplaceable : (_, _) -> false);
+                    (_, there) -> (found.kind() == Kind.REPLACEABLE || isCache) && existing.isReplaceable(path, there));
         }
     }
 
     /** Decides whether a new file may take the place of an existing one. */
     private interface Replacing {
-        boolean allows(RelativePath path, Path there) throws IOException;
+        boolean allows(UnnamedFile file, Path there) throws IOException;
     }
 
     private PlacedLayer differs(ArtifactLayer layer, RelativePath path) throws IOException {
@@ -258,7 +259,7 @@ final class LayerWriter {
         return PlacedLayer.of(layer.part(), path.toString(), State.DIFFERS, "");
     }
 
-    /** A file's other names may be outside the folder, and must keep their time. So such a file is replaced with a copy of itself. */
+    /** A file's other names may be outside the folder, and must keep their time. So such a file is replaced with a copy of itself, if that can have the same permissions. */
     private Filled<Written> adoptTime(ArtifactLayer layer, RelativePath path, LongConsumer progress)
             throws IOException, DigestMismatch, InterruptedException {
         Digest digest = layer.part().digest();
@@ -268,15 +269,31 @@ final class LayerWriter {
             if (layer.original().identity().isPresent()
                     || (int) Files.getAttribute(there, "unix:nlink", LinkOption.NOFOLLOW_LINKS) == 1) {
                 digests.adoptTime(there, layer, digest);
-            } else if (Files.isWritable(folder.path())) {
-                int mode = (int) Files.getAttribute(there, "unix:mode", LinkOption.NOFOLLOW_LINKS) & 0777;
-                ArtifactLayer copy = ArtifactLayers.file(layer.name(), layer.part(), mode)
+            } else if (Files.isWritable(folder.path())
+                    && layer.part().sizeBytes() <= ExistingFiles.TIMED_BYTES_MAX
+                    && isOwnWithoutAcl(there)) {
+                ArtifactLayer copy = ArtifactLayers.file(layer.name(), layer.part(), PRIVATE_MODE)
                         .layer()
                         .copyOf(layer.original());
-                return create(copy, path, contentOf(there), progress, (_, old) -> digests.has(old, digest));
+                return create(copy, path, contentOf(there), progress, (file, old) -> {
+                    if (!digests.has(old, digest)) {
+                        return false;
+                    }
+                    for (String attribute : List.of("unix:gid", "unix:mode")) {
+                        Files.setAttribute(
+                                file.path(), attribute, Files.getAttribute(old, attribute, LinkOption.NOFOLLOW_LINKS));
+                    }
+                    return true;
+                });
             }
         }
         return done(placed(layer, path, digest, State.SAME));
+    }
+
+    private static boolean isOwnWithoutAcl(Path file) throws IOException {
+        try (Descriptor open = Descriptor.openItself(file)) {
+            return FileStatus.of(open).owner() == Mounts.user() && !open.hasAcl();
+        }
     }
 
     private static Content contentOf(Path file) {
@@ -380,7 +397,7 @@ final class LayerWriter {
     /** The download may have taken long, so an old file is checked again. */
     private void name(PendingFile file, RelativePath path, Replacing replacing) throws IOException {
         Path there = file.folder().path().resolve(path.name());
-        if (replacing.allows(path, there)) {
+        if (replacing.allows(file.content(), there)) {
             digests.relink(there, () -> file.content().replace(path.name()));
         } else {
             file.content().place(path.name());

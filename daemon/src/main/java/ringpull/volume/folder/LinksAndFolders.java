@@ -95,6 +95,7 @@ public record LinksAndFolders(List<Map.Entry<String, Path>> links, List<String> 
                 target.createLink(folder.path().resolve(path.name()), link.getValue());
             } catch (FileAlreadyExistsException e) {
                 checkLink(target.path(), link);
+                target.syncLinksLater();
             }
         }
     }

@@ -94,7 +94,9 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
         }
         Contents contents = daemon.resolve(
                 ResolveRequest.newBuilder().setName(reference).setCopy(true).build(), listener);
-        if (contents.getManifestsCount() == 0) {
+        // A list of added files may have links that leave the folder, so no registry's artifact may build on one.
+        if (contents.getManifestsCount() == 0
+                || PullReport.artifact(contents).repository().equals(Source.RING_ONLY)) {
             throw new IOException("it is not the name of an artifact");
         }
         return remember(contents);

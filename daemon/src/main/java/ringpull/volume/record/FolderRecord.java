@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import ringpull.core.blob.Digest;
 import ringpull.host.os.Descriptor;
 import ringpull.volume.disk.RecordAccess;
@@ -164,11 +165,11 @@ public final class FolderRecord {
         }
     }
 
-    /** Closes the record to the users who cannot read this file of the folder. */
-    public void restrictTo(Path file) throws IOException {
+    /** Closes the record to the users who cannot read all of these files. */
+    public void restrictTo(Stream<Path> files) throws IOException {
         if (target.isFolder(state())) {
             try (Descriptor directory = target.enter(state())) {
-                RecordAccess.restrict(directory, file);
+                RecordAccess.restrict(directory, files);
             }
         }
     }
@@ -177,7 +178,7 @@ public final class FolderRecord {
     public void begin(Iterable<Written> files, boolean isPacked) throws IOException {
         try (Descriptor top = target.enter(RelativePath.TOP);
                 UnnamedFile newFile = UnnamedFile.in(top, FILE_MODE)) {
-            restrictTo(newFile.path()); // the record may be older than this command's umask
+            restrictTo(Stream.of(newFile.path())); // the record may be older than this command's umask
         }
         Set<String> entries = put(files, isPacked || list().isPresent());
         target.sync(); // once the record has a version, the files of release 0.2.0 are not looked up again
