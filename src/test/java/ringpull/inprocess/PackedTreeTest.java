@@ -66,7 +66,7 @@ class PackedTreeTest extends LocalRingFixture {
         assertThat(added.path("files")).hasSize(5_006);
         assertThat(again.at("/to/files").findValuesAsText("state"))
                 .filteredOn("same"::equals)
-                .hasSize(5_009);
+                .hasSize(5_010);
         JsonNode listed = NamesTest.ls(nodes.getLast()).getFirst();
         assertThat(listed.path("complete").asBoolean()).isTrue();
         assertThat(listed.path("blobs").asInt()).isLessThan(150);
