@@ -73,6 +73,13 @@ csi:
   # The space that the volumes of one namespace may take on a node. "*" applies to each namespace that has no entry:
   #   {"*": 200 GiB, team-a: 1 TiB}
   limits: {}
+  # The ring:// names that Pods of a namespace may publish, list and remove. An entry is a name, or a prefix that ends in "*":
+  #   training: ["acme/canary", "envs/*"]
+  publish: {}
+  # What one namespace may publish. "*" applies to each namespace that has no value of its own. size is for all kept versions of its
+  # names, each counted once, and is half of a node's store by default. The other defaults are these:
+  #   {"*": {names: 100, copies: 3, keep: 10}, training: {size: 2 TiB}}
+  publishLimits: {}
   # Also mount statically provisioned PersistentVolumes, with the driver ringpull-pv; see docs/reference/volumes.md.
   persistentVolumes: false
   # Create no CSIDriver objects, because another release of this chart, for other nodes, has them.

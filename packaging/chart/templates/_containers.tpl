@@ -17,6 +17,16 @@ args:
   {{- range $namespace, $size := .Values.csi.limits }}
   - {{ printf "--limit=%s=%s" $namespace $size | quote }}
   {{- end }}
+  {{- range $namespace, $patterns := .Values.csi.publish }}
+  {{- range $patterns }}
+  - {{ printf "--publish=%s=%s" $namespace . | quote }}
+  {{- end }}
+  {{- end }}
+  {{- range $namespace, $limits := .Values.csi.publishLimits }}
+  {{- range $key, $value := $limits }}
+  - {{ printf "--publish-limit=%s.%s=%v" $namespace $key $value | quote }}
+  {{- end }}
+  {{- end }}
   {{- with include "ringpull.identityArgs" . }}{{ trim . | nindent 2 }}{{ end }}
 # The probe does not involve the daemon, which has its own. On busy cores, the driver can take minutes to start.
 livenessProbe:
@@ -42,7 +52,7 @@ volumeMounts:
   - {name: state, mountPath: /var/lib/ringpull}
   - {name: run, mountPath: /run/ringpull}
   - {name: csi-tmp, mountPath: /tmp}
-  - {name: csi-requests, mountPath: /run/ringpull-csi}
+  - {name: csi-requests, mountPath: /run/ringpull-csi{{ if .Values.csi.publish }}, mountPropagation: Bidirectional{{ end }}}
   - {name: kubelet-pods, mountPath: {{ $kubelet }}/pods, mountPropagation: Bidirectional}
   - {name: kubelet-plugins, mountPath: {{ $kubelet }}/plugins_registry}
   {{- if .Values.ca }}

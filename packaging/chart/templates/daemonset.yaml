@@ -9,6 +9,7 @@
 {{- $hub := .Values.config.hub.networks | empty | ternary 0 .Values.config.hub.port }}
 {{- $drainSeconds := ternary (int (.Values.drain).timeoutSeconds) 0 (not (not (or (.Values.drain).enabled (.Values.drain).onCordon))) }}
 {{- $csiIsSidecar := and (.Values.csi).enabled (semverCompare ">=1.29.0-0" .Capabilities.KubeVersion.Version) }}
+{{- $podsPublish := and (.Values.csi).enabled (.Values.csi).publish }}
 {{- if and (.Values.rdma).enabled (not .Values.config.peer.rdma) }}
 {{- fail "rdma.enabled needs config.peer.rdma, the adapters' networks or interfaces, and config.peer.data=plain; see docs/reference/rdma.md" }}
 {{- end }}
@@ -182,6 +183,9 @@ spec:
             - {name: state, mountPath: /var/lib/ringpull}
             - {name: run, mountPath: /run/ringpull}
             - {name: tmp, mountPath: /tmp}
+            {{- if $podsPublish }}
+            - {name: csi-sockets, mountPath: /run/ringpull-csi/sockets, mountPropagation: HostToContainer}
+            {{- end }}
             {{- with .Values.containerd.snapshotterDir }}
             - {name: snapshotter, mountPath: {{ . }}, readOnly: true}
             {{- end }}
@@ -277,6 +281,10 @@ spec:
         - {name: csi-tmp, emptyDir: {}}
         # The next Pod continues the downloads of early volumes with these secrets. The host's /run is in memory.
         - {name: csi-requests, hostPath: {path: /run/ringpull-csi, type: DirectoryOrCreate}}
+        {{- if $podsPublish }}
+        # The driver mounts a folder here for each Pod that publishes, and the daemon puts its sockets there.
+        - {name: csi-sockets, hostPath: {path: /run/ringpull-csi/sockets, type: DirectoryOrCreate}}
+        {{- end }}
         # With a wrong csi.kubeletDir the Pod still starts, so the mirror works and ringpull status reports the problem.
         - {name: kubelet-pods, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/pods, type: DirectoryOrCreate}}
         - {name: kubelet-plugins, hostPath: {path: {{ include "ringpull.kubeletDir" . }}/plugins_registry, type: DirectoryOrCreate}}

@@ -26,6 +26,7 @@ import ringpull.volume.csi.AllowList;
 import ringpull.volume.csi.CsiServer;
 import ringpull.volume.csi.CsiVolumes;
 import ringpull.volume.csi.NamespaceLimits;
+import ringpull.volume.csi.PublishList;
 
 /** Calls a CSI driver as kubelet does, over the socket in its folder. */
 public final class TestKubelet implements AutoCloseable {
@@ -38,6 +39,8 @@ public final class TestKubelet implements AutoCloseable {
     public Duration releaseWait = Duration.ofMinutes(1);
 
     /** The settings of the next driver. */
+    public PublishList publishList = PublishList.NONE;
+
     public TokenServers servers = TokenServers.STANDARD;
 
     public Map<String, String> environment = Map.of();
@@ -67,6 +70,7 @@ public final class TestKubelet implements AutoCloseable {
                         socket,
                         state,
                         AllowList.parse(List.of(allowed)),
+                        publishList,
                         new NamespaceLimits(limitBytes),
                         servers,
                         environment));

@@ -1,5 +1,6 @@
 package ringpull.node;
 
+import io.grpc.BindableService;
 import io.grpc.Status;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -38,6 +39,7 @@ import ringpull.api.mirror.registry.EarlyLayers;
 import ringpull.api.mirror.registry.RecentNames;
 import ringpull.api.mirror.registry.RegistryContext;
 import ringpull.api.page.StatusPage;
+import ringpull.api.pod.PodSockets;
 import ringpull.catalog.grant.AccessMigration;
 import ringpull.catalog.grant.ClientTags;
 import ringpull.catalog.grant.HubGrants;
@@ -191,7 +193,8 @@ final class Daemon implements AutoCloseable {
         tls.ifPresent(watched -> parts.add("certificate watch", CertificateWatch.start(watched)));
 
         FileLoans loans = new FileLoans(blobs, fetching.verifier);
-        parts.add("control socket", control(answers(loans), admin, health));
+        PodSockets pods = parts.add("sockets for Pods", podSockets(answers(loans), admin));
+        parts.add("control socket", control(answers(loans), admin, health, pods));
         parts.add("socket for stored files", loans.listen(config.node().controlSocket(), config.users()));
         UserSocket users = parts.add(
                 "socket for users",
@@ -266,7 +269,19 @@ final class Daemon implements AutoCloseable {
         return Optional.of(certificates);
     }
 
-    private ControlServer control(ControlServer.Sources answers, AdminSide admin, HealthSide health)
+    /** Without certificates, no node can list or copy the content of another. */
+    private PodSockets podSockets(ControlServer.Sources answers, AdminSide admin) {
+        return new PodSockets(new PodSockets.Services(
+                answers,
+                node.store(),
+                Stream.of(admin.service, fetching.published.commandService())
+                        .map(BindableService::bindService)
+                        .toList(),
+                request ->
+                        config.peer().certified() ? admin.service.listRing(request) : admin.node.list(request, false)));
+    }
+
+    private ControlServer control(ControlServer.Sources answers, AdminSide admin, HealthSide health, PodSockets pods)
             throws IOException {
         Path socket = config.node().controlSocket();
         try {
@@ -275,6 +290,7 @@ final class Daemon implements AutoCloseable {
                     answers,
                     admin.service,
                     admin.mounts,
+                    pods,
                     admin.copying,
                     admin.rollouts,
                     admin.diagnose,

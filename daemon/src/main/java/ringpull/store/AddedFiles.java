@@ -40,9 +40,13 @@ final class AddedFiles {
     }
 
     StoredBlob add(
-            Descriptor source, PinOwner owner, FileBlobStore.AddProgress progress, FileBlobStore.MediaTypes types)
+            Descriptor source,
+            long sizeBytes,
+            PinOwner owner,
+            FileBlobStore.AddProgress progress,
+            FileBlobStore.MediaTypes types)
             throws IOException, StoreFull {
-        return add(source.sizeBytes(), owner, file -> fill(file, source, progress), types);
+        return add(sizeBytes, owner, file -> fill(file, source, progress), types);
     }
 
     StoredBlob add(long sizeBytes, PinOwner owner, FileBlobStore.Bytes source) throws IOException, StoreFull {

@@ -186,8 +186,18 @@ public abstract class FileBlobStore implements BlobStore {
      */
     public final StoredBlob add(Descriptor file, PinOwner owner, AddProgress progress, MediaTypes types)
             throws IOException, StoreFull {
-        StoredBlob blob = added.add(file, owner, progress, types);
+        StoredBlob blob = add(file, file.sizeBytes(), owner, progress, types);
         complete.noteSource(blob.digest(), StoredBlob.ADDED);
+        return blob;
+    }
+
+    /** The same for a file whose size the caller has approved. It fails if that has changed. A blob that was stored keeps its sources. */
+    public final StoredBlob add(Descriptor file, long sizeBytes, PinOwner owner, AddProgress progress, MediaTypes types)
+            throws IOException, StoreFull {
+        StoredBlob blob = added.add(file, sizeBytes, owner, progress, types);
+        if (owner.hasAdded(blob.digest())) {
+            complete.noteSource(blob.digest(), StoredBlob.ADDED);
+        }
         return blob;
     }
 

@@ -212,6 +212,15 @@ public final class PinOwner implements AutoCloseable {
         return share == null ? () -> {} : share.charge(this, provisional, sizeBytes);
     }
 
+    /** Whether the blob was new to the store when this owner added it. */
+    public boolean hasAdded(Digest digest) {
+        return added.containsKey(digest);
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
     public boolean isOfUser() {
         return share != null;
     }

@@ -104,7 +104,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         return listing.reply(List.of()).clearSelected().build();
     }
 
-    private ListReply listRing(ListRequest request) throws IOException, InterruptedException {
+    /** Lists the content of the selected nodes. */
+    public ListReply listRing(ListRequest request) throws IOException, InterruptedException {
         RingListing listing = new RingListing(!request.getName().isEmpty());
         return listing.reply(collect(request, listing::add));
     }

@@ -139,7 +139,7 @@ public final class NodeAdmin {
     }
 
     /** @param countsHolders whether other nodes are counted, from their inventories in memory */
-    synchronized ListReply list(ListRequest request, boolean countsHolders) throws IOException {
+    public synchronized ListReply list(ListRequest request, boolean countsHolders) throws IOException {
         Optional<NamePattern> pattern =
                 Optional.of(request.getName()).filter(name -> !name.isEmpty()).map(NamePattern::parse);
         Holdings holdings = names.holdings();
@@ -174,7 +174,9 @@ public final class NodeAdmin {
                             holdings.unnamed().filter(isSelected).count()))
                     .build();
         }
-        holdings.withHidden(pattern.isPresent() ? pattern.get()::selects : holdings::isListed)
+        Predicate<NamedContent> hasPrefix = header -> request.getPrefixesCount() == 0
+                || request.getPrefixesList().stream().anyMatch(header.name()::startsWith);
+        holdings.withHidden(hasPrefix.and(pattern.isPresent() ? pattern.get()::selects : holdings::isListed))
                 .filter(entry -> !request.getMounts() || !entry.mountPoints().isEmpty())
                 .forEach(entry -> {
                     if (reply.getEntriesCount() < ENTRIES_MAX) {
@@ -338,6 +340,7 @@ public final class NodeAdmin {
         }
         NodeRemoval removal = new Removal(store, names.holdings(), request.getDryRun(), request.getForce())
                 .keeping(refusals)
+                .sparingHidden(request.getSparesCopies())
                 .run(patterns, listener::removing)
                 .setNode(name())
                 .build();

@@ -82,7 +82,7 @@ final class RingRemoval {
                         add(member, removal);
                     }));
         }
-        if (!digests.isEmpty()) {
+        if (!digests.isEmpty() && !request.getSparesCopies()) {
             removeCopies(request, sent, includesSelf);
         }
 

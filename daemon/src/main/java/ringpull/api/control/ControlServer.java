@@ -110,8 +110,13 @@ public final class ControlServer implements AutoCloseable {
                                 .toList()));
     }
 
+    /** Creates a service {@code Control} with queues of its own, for a socket that limits its calls. */
+    public static BindableService service(Sources sources, ExecutorService threads) {
+        return new ControlService(sources, threads);
+    }
+
     /** @param services adds the services, which run on the given threads */
-    static ControlServer listen(
+    public static ControlServer listen(
             Path socket,
             String mode,
             Sources sources,

@@ -1,6 +1,5 @@
 package ringpull.api.control;
 
-import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -16,8 +15,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import ringpull.v1.ControlGrpc;
 
@@ -42,7 +39,7 @@ final class UserCalls extends HandlerRegistry {
             ControlGrpc.getRenewUrlMethod());
 
     /** A request with any other field is refused. A reply loses its other fields. */
-    static final Set<String> FIELDS = fields("""
+    static final Set<String> FIELDS = ListedFields.parse("""
         StatusReply version ready_since_ms ports last_client_request_age_ms hasher problems
         StatusReply store_used_bytes store_reserved_bytes store_quota_bytes store_directory blobs_complete blobs_partial
         StatusReply members_alive members_suspect members_dead unpacker
@@ -87,14 +84,6 @@ final class UserCalls extends HandlerRegistry {
     private static final Status FOR_ADMINISTRATORS = Status.PERMISSION_DENIED.withDescription(
             "this is for administrators: run it with sudo. Ordinary users can run only pull, status and holders");
 
-    /** Each line has a message's name, and then names of its fields. */
-    private static Set<String> fields(String lines) {
-        return lines.lines()
-                .map(line -> line.split(" ", -1))
-                .flatMap(words -> Stream.of(words).skip(1).map(field -> "ringpull.v1." + words[0] + "." + field))
-                .collect(Collectors.toUnmodifiableSet());
-    }
-
     @Override
     @SuppressWarnings("unchecked") // all requests and replies are protobuf messages
     public ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String authority) {
@@ -136,20 +125,7 @@ final class UserCalls extends HandlerRegistry {
 
     /** Returns the message without the fields that are not listed. */
     static Message openPart(Message message) {
-        Message.Builder open = message.newBuilderForType();
-        message.getAllFields().forEach((field, value) -> {
-            if (!FIELDS.contains(field.getFullName())) {
-                return;
-            }
-            if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
-                open.setField(field, value);
-            } else if (value instanceof List<?> elements) {
-                elements.forEach(element -> open.addRepeatedField(field, openPart((Message) element)));
-            } else {
-                open.setField(field, openPart((Message) value));
-            }
-        });
-        return open.build();
+        return ListedFields.part(message, FIELDS);
     }
 
     private static final class Requests extends SimpleForwardingServerCallListener<Message> {

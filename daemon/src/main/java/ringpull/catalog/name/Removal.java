@@ -47,6 +47,8 @@ public final class Removal {
 
     private final Map<String, String> kept = new HashMap<>();
 
+    private boolean sparesHidden;
+
     private record Selected(NamedContent header, List<Pins.Pin> pins, List<Digest> blobs) {}
 
     /** @param isForced whether the operator's pins are released */
@@ -61,6 +63,12 @@ public final class Removal {
     /** @param refusals the ids of published versions that must stay, each with the reason */
     public Removal keeping(Map<String, String> refusals) {
         kept.putAll(refusals);
+        return this;
+    }
+
+    /** @param spares whether hidden names keep their blobs too */
+    public Removal sparingHidden(boolean spares) {
+        sparesHidden = spares;
         return this;
     }
 
@@ -112,7 +120,9 @@ public final class Removal {
                 });
         List<Digest> singles = singleBlobs(unmatched);
         singles.forEach(blob -> selected.put(blob, blob));
-        holdings.entries(header -> !selected.isEmpty() && !removed.containsKey(header.id()))
+        holdings.withHidden(header -> !selected.isEmpty()
+                        && !removed.containsKey(header.id())
+                        && (sparesHidden || !header.isHidden()))
                 .forEach(entry -> entry.digests()
                         .filter(selected::containsKey)
                         .forEach(

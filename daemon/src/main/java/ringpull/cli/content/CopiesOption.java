@@ -33,8 +33,8 @@ final class CopiesOption {
 
     /** @param pin whether the operator pins the version too */
     PublishRequest.Builder addTo(PublishRequest.Builder request, boolean pin) {
-        copies.ifPresent(number -> request.setCopies(number).setPin(pin));
-        return request;
+        copies.ifPresent(request::setCopies);
+        return request.setPin(pin);
     }
 
     /** For files without a name. Fails before any of them is read, if the ring has too few nodes. */

@@ -143,10 +143,13 @@ public final class RemoveCommand extends ControlCommand {
 
     private String summary(NodeRemoval node) {
         String removed = node.getNamesList().stream().distinct().collect(Collectors.joining(", "));
+        // A Pod does not learn the number.
+        String blobs = node.getBlobs() == 0 && node.getFreedBytes() > 0
+                ? ""
+                : node.getBlobs() + (node.getBlobs() == 1 ? " blob, " : " blobs, ");
         return (dryRun ? "would remove " : "removed ")
                 + (removed.isEmpty() ? "" : removed + ": ")
-                + node.getBlobs()
-                + (node.getBlobs() == 1 ? " blob, " : " blobs, ")
+                + blobs
                 + Text.bytes(node.getFreedBytes())
                 + (node.getSharedBytes() == 0 ? "" : "; other names still need " + Text.bytes(node.getSharedBytes()));
     }

@@ -79,8 +79,8 @@ public final class StatusCommand extends ControlCommand {
     @Option(
             names = "--everywhere",
             description = "Show the problems of all nodes, grouped by type, with slow nodes and rate limits that delay"
-                    + " transfers, and the five fullest stores. Of those that are 90 % full, the ones with the most"
-                    + " pinned content come first. Exits with code 3 if a node has a problem or does not answer.")
+                + " transfers, and the five fullest stores. Of those that are 90 percent full, the ones with the most"
+                + " pinned content come first. Exits with code 3 if a node has a problem or does not answer.")
     private boolean everywhere;
 
     private final boolean terminal;

@@ -23,6 +23,7 @@ import ringpull.volume.csi.AllowList;
 import ringpull.volume.csi.CsiServer;
 import ringpull.volume.csi.CsiVolumes;
 import ringpull.volume.csi.NamespaceLimits;
+import ringpull.volume.csi.PublishList;
 import ringpull.volume.mount.Mounter;
 
 /** {@code ringpull csi}. */
@@ -69,7 +70,7 @@ public final class CsiCommand implements Callable<Integer> {
             paramLabel = "DIR",
             defaultValue = "/run/ringpull-csi",
             description = "A folder in memory that outlasts the driver. It has the secrets of early volumes until they"
-                    + " are complete. Default: ${DEFAULT-VALUE}.")
+                    + " are complete. The daemon must see the mounts in its folder sockets. Default: ${DEFAULT-VALUE}.")
     private Path requests = Path.of("");
 
     @Option(
@@ -94,6 +95,22 @@ public final class CsiCommand implements Callable<Integer> {
                     "Limit the space that the volumes of a namespace take on this node. With *, this is the limit of"
                             + " each namespace that has none of its own. May be repeated.")
     private List<String> limited = new ArrayList<>();
+
+    @Option(
+            names = "--publish",
+            paramLabel = "NAMESPACE=PATTERN",
+            description = "Let Pods in a namespace publish, list and remove these ring:// names, through a volume with"
+                    + " the attribute publish. The pattern is a name, or its beginning followed by *. May be repeated.")
+    private List<String> published = new ArrayList<>();
+
+    @Option(
+            names = "--publish-limit",
+            paramLabel = "NAMESPACE.KEY=VALUE",
+            description =
+                    "Limit what a namespace publishes, or with * each namespace. The keys are size, for all of its"
+                            + " kept versions (default: half of a node's store), names (100), copies (3) and keep (10)."
+                            + " May be repeated.")
+    private List<String> publishLimits = new ArrayList<>();
 
     @Option(
             names = "--aws-region",
@@ -154,10 +171,12 @@ public final class CsiCommand implements Callable<Integer> {
             return ExitCode.DONE;
         }
         AllowList allowList;
+        PublishList publishList;
         TokenServers servers;
         NamespaceLimits limits = limits();
         try {
             allowList = AllowList.parse(allowed);
+            publishList = PublishList.parse(published, publishLimits);
             servers = new TokenServers(awsRegion, googleIssuer, azureTenant, tokenServers);
         } catch (IllegalArgumentException e) {
             throw new CommandFailed(ExitCode.WRONG_USAGE, String.valueOf(e.getMessage()));
@@ -170,7 +189,8 @@ public final class CsiCommand implements Callable<Integer> {
                 new CsiServer.Settings(kubelet.toAbsolutePath().normalize(), requests, node, version);
         try (IdleHeap _ = IdleHeap.start();
                 CsiServer server = CsiServer.start(
-                        settings, new CsiVolumes(socket, state, allowList, limits, servers, System.getenv()))) {
+                        settings,
+                        new CsiVolumes(socket, state, allowList, publishList, limits, servers, System.getenv()))) {
             Runtime.getRuntime()
                     .addShutdownHook(Thread.ofPlatform().name("stop").unstarted(server::close));
             spec.commandLine().getOut().println("ready: csi=" + server.socket());

@@ -13,6 +13,7 @@ public final class Mounts {
     private static final long MS_RDONLY = 1;
     private static final long MS_NOSUID = 2;
     private static final long MS_NODEV = 4;
+    private static final long MS_NOEXEC = 8;
     private static final long MS_REMOUNT = 32;
     private static final long MS_BIND = 4096;
     private static final long MS_PRIVATE = 1 << 18;
@@ -81,10 +82,20 @@ public final class Mounts {
                 "lowerdir=" + folder.path() + ":" + empty.path());
     }
 
+    /** Mounts a new file system in memory, from which nothing can be run. */
+    public static void memory(String label, Descriptor target, String options) throws IOException {
+        mount(Path.of(label), target, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, options);
+    }
+
+    /** Binds a folder to the target, with the flags of its own mount. */
+    public static void bindAsItIs(Descriptor folder, Descriptor target) throws IOException {
+        mount(folder.path(), target, "none", MS_BIND, "");
+    }
+
     private static void mount(Path source, Descriptor target, String type, long flags, String options)
             throws IOException {
         if (LIBC.mount(Descriptor.encoded(source), Descriptor.encoded(target.path()), type, flags, options) != 0) {
-            throw Errno.failure(type.equals("none") ? "cannot mount" : "cannot mount an " + type);
+            throw Errno.failure(type.equals("overlay") ? "cannot mount an overlay" : "cannot mount");
         }
     }
 

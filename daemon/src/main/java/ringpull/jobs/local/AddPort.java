@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import ringpull.core.manifest.ManifestType;
@@ -46,9 +47,41 @@ public final class AddPort implements AutoCloseable {
     private final Path path;
     private final FileBlobStore store;
     private final Journal journal;
+    private final Supplier<Account> accounts;
     private final UnixServer server;
 
-    private AddPort(Path path, UnixSocket listener, FileBlobStore store, Journal journal) {
+    /** Decides what one connection may add. A refusal's message goes to the command. The defaults are for administrators. */
+    public interface Account extends AutoCloseable {
+        /** Called before the connection asks how much fits into the store. */
+        default void checkQuestion() throws IOException {}
+
+        /** Called before each file is read. */
+        default void reserve(long sizeBytes) throws IOException {}
+
+        /** @param isNew whether the store lacked the blob */
+        default void added(StoredBlob blob, boolean isNew) {}
+
+        default String describe(StoreFull failure) {
+            return String.valueOf(failure.getMessage());
+        }
+
+        /** Whether a blob that the store had becomes an added one, which no origin can withdraw. */
+        default boolean vouches() {
+            return true;
+        }
+
+        /** Where the files come from, for the trace. */
+        default String origin() {
+            return "this host";
+        }
+
+        /** Called when the connection's pins have been released, possibly more than once. */
+        @Override
+        default void close() {}
+    }
+
+    private AddPort(Path path, UnixSocket listener, FileBlobStore store, Journal journal, Supplier<Account> accounts) {
+        this.accounts = accounts;
         this.path = path;
         this.store = store;
         this.journal = journal;
@@ -56,7 +89,7 @@ public final class AddPort implements AutoCloseable {
     }
 
     /** The path of the socket that belongs to a control socket. */
-    static Path beside(Path controlSocket) {
+    public static Path beside(Path controlSocket) {
         return controlSocket.resolveSibling(controlSocket.getFileName() + ".add");
     }
 
@@ -68,18 +101,21 @@ public final class AddPort implements AutoCloseable {
     public static Optional<AddPort> start(Path controlSocket, FileBlobStore store, Journal journal) {
         Path path = beside(controlSocket);
         try {
-            return Optional.of(new AddPort(path, listen(path), store, journal));
+            return Optional.of(listen(path, "rw-rw----", store, journal, () -> new Account() {}));
         } catch (IOException e) {
             log.warn("ringpull add does not work here: {}: see [node] control_socket", e.getMessage());
             return Optional.empty();
         }
     }
 
-    private static UnixSocket listen(Path path) throws IOException {
+    /** @param mode as {@code ls} prints it */
+    public static AddPort listen(
+            Path path, String mode, FileBlobStore store, Journal journal, Supplier<Account> accounts)
+            throws IOException {
         UnixSocket listener = UnixSocket.listen(path, CONNECTIONS_MAX);
         try {
-            Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-rw----"));
-            return listener;
+            Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+            return new AddPort(path, listener, store, journal, accounts);
         } catch (IOException e) {
             listener.close();
             throw e;
@@ -88,13 +124,14 @@ public final class AddPort implements AutoCloseable {
 
     /** Blobs that are added over a connection stay pinned until it releases them or closes. */
     private void serve(UnixSocket connection) throws IOException {
-        try (PinOwner pins = store.pinOwner()) {
-            serve(connection, pins);
+        try (Account account = accounts.get();
+                PinOwner pins = store.pinOwner()) {
+            serve(connection, pins, account);
         }
     }
 
-    private void serve(UnixSocket connection, PinOwner pins) throws IOException {
-        while (true) {
+    private void serve(UnixSocket connection, PinOwner pins, Account account) throws IOException {
+        while (!pins.isClosed()) {
             connection.timeout(Duration.ZERO);
             String answer;
             try (UnixSocket.Message message = connection.receive()) {
@@ -102,34 +139,40 @@ public final class AddPort implements AutoCloseable {
                 answer = switch (message.text()) {
                     case RELEASE -> {
                         pins.close();
+                        account.close();
                         yield OK + " released";
                     }
-                    case String question when question.startsWith(SPACE) -> space(question, pins);
-                    default -> add(connection, message, pins);
+                    case String question when question.startsWith(SPACE) -> space(question, pins, account);
+                    default -> add(connection, message, pins, account);
                 };
             }
             connection.send(answer.substring(0, Math.min(ANSWER_CHARS_MAX, answer.length())), Optional.empty());
         }
     }
 
-    private static String space(String question, PinOwner pins) {
+    private static String space(String question, PinOwner pins, Account account) {
         try {
+            account.checkQuestion();
             pins.checkSpace(Long.parseLong(question.substring(SPACE.length())));
             return OK + " fits";
-        } catch (StoreFull | NumberFormatException e) {
+        } catch (StoreFull | IOException | NumberFormatException e) {
             return FULL + " " + e.getMessage();
         }
     }
 
-    private String add(UnixSocket connection, UnixSocket.Message message, PinOwner pins) throws IOException {
+    private String add(UnixSocket connection, UnixSocket.Message message, PinOwner pins, Account account)
+            throws IOException {
         Descriptor file = message.file().filter(Descriptor::isFile).orElse(null);
         if (!message.text().equals(ADD) || file == null) {
             return NO + " it is not a regular file";
         }
         long[] reportedAt = {System.nanoTime()};
         try {
+            long sizeBytes = file.sizeBytes();
+            account.reserve(sizeBytes);
             StoredBlob blob = store.add(
                     file,
+                    sizeBytes,
                     pins,
                     bytes -> {
                         if (System.nanoTime() - reportedAt[0] >= PROGRESS_NANOS) {
@@ -138,11 +181,15 @@ public final class AddPort implements AutoCloseable {
                         }
                     },
                     ManifestType::of);
-            journal.note(blob.digest(), "added", "", blob.sizeBytes(), "a file of this host");
+            if (account.vouches()) {
+                store.noteSource(blob.digest(), StoredBlob.ADDED);
+            }
+            account.added(blob, pins.hasAdded(blob.digest()));
+            journal.note(blob.digest(), "added", "", blob.sizeBytes(), "a file of " + account.origin());
             return OK + " " + blob.digest();
         } catch (StoreFull e) {
             store.undoAdds(pins); // the limit on blobs would never evict them
-            return NO + " " + e.getMessage();
+            return NO + " " + account.describe(e);
         } catch (IOException e) {
             return NO + " " + e.getMessage();
         } catch (RuntimeException e) {

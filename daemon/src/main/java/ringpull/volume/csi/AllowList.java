@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import ringpull.core.blob.Reference;
 
 /** The sources that no origin guards, or that make the node connect somewhere, which the operator lets each namespace name. */
@@ -69,6 +70,13 @@ public final class AllowList {
             }
         }
         return new AllowList(entries);
+    }
+
+    /** The patterns that apply to a namespace. */
+    Stream<String> patterns(String namespace) {
+        return entries.stream()
+                .filter(entry -> entry.namespace.equals("*") || entry.namespace.equals(namespace))
+                .map(Entry::pattern);
     }
 
     boolean allows(String namespace, String text) {

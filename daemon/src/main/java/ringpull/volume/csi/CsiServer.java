@@ -62,11 +62,13 @@ public final class CsiServer implements AutoCloseable {
     private final CsiVolumes volumes;
     private final DriverHealth health;
     private final Sweeper sweeper;
+    private final PublishingVolumes publishing;
     private final NodeService node;
     private final Map<Path, Server> servers = new LinkedHashMap<>();
     private final EventLoopGroup eventLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final Periodic sweeps = Periodic.virtual("sweep-timer");
     private final Periodic watch = Periodic.platform("watch");
+    private final Periodic socketSync = Periodic.platform("socket-sync");
     private final BlockingQueue<String> rejections = new LinkedBlockingQueue<>(1);
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -75,7 +77,7 @@ public final class CsiServer implements AutoCloseable {
 
     /**
      * @param kubelet its root directory
-     * @param requests see {@link EarlyRequests}
+     * @param requests see {@link EarlyRequests}. Its folder {@code sockets} is for {@link PublishingVolumes}
      * @param releaseWait how long a call waits until the space of an ended or failed volume is released
      */
     public record Settings(Path kubelet, Path requests, String node, String version, Duration releaseWait) {
@@ -89,11 +91,13 @@ public final class CsiServer implements AutoCloseable {
         this.volumes = volumes;
         this.health = new DriverHealth(settings.kubelet, InstantSource.system());
         this.sweeper = new Sweeper(volumes, settings.releaseWait);
+        this.publishing = volumes.publishing(settings.requests.resolve("sockets"));
         this.node = new NodeService(
                 volumes,
                 health,
                 sweeper,
                 new EarlyRequests(settings.requests),
+                publishing,
                 settings.kubelet.resolve("pods"),
                 settings.node);
         for (String driver : List.of(PERSISTENT, INLINE)) {
@@ -144,6 +148,7 @@ public final class CsiServer implements AutoCloseable {
         }
         csi.sweeps.startNow(SWEEP_PERIOD, csi.sweeper::request);
         csi.watch.startNow(WATCH_PERIOD, csi::watch);
+        csi.socketSync.startNow(PublishingVolumes.SYNC_PERIOD, csi.publishing::sync);
         return csi;
     }
 
@@ -218,6 +223,7 @@ public final class CsiServer implements AutoCloseable {
             }
         }
         watch.close();
+        socketSync.close();
         sweeps.close();
         sweeper.close();
         servers.values().forEach(Server::shutdown);

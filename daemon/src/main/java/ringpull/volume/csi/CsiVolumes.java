@@ -59,6 +59,7 @@ public final class CsiVolumes {
     private final Path socket;
     private final Path state;
     private final AllowList allowList;
+    private final PublishList publishList;
     private final NamespaceLimits limits;
     private final TokenServers servers;
     private final Map<String, String> environment;
@@ -88,6 +89,7 @@ public final class CsiVolumes {
             Path socket,
             Path state,
             AllowList allowList,
+            PublishList publishList,
             NamespaceLimits limits,
             TokenServers servers,
             Map<String, String> environment) {
@@ -96,12 +98,18 @@ public final class CsiVolumes {
         this.socket = socket;
         this.state = state;
         this.allowList = allowList;
+        this.publishList = publishList;
         this.environment = environment;
     }
 
     /** See {@link NamespaceLimits#load}. */
     void load(Path pods) throws IOException {
         limits.load(pods);
+    }
+
+    /** @param folders where the driver and the daemon meet */
+    PublishingVolumes publishing(Path folders) {
+        return new PublishingVolumes(folders, socket, namespace -> publishList.rights(namespace, allowList));
     }
 
     /** Fails if the Pod may not name this source. Asks no server. */

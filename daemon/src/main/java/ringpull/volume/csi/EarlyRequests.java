@@ -38,7 +38,7 @@ record EarlyRequests(Path folder) {
     List<NodePublishVolumeRequest> load(Path pods) throws IOException {
         List<NodePublishVolumeRequest> requests = new ArrayList<>();
         if (Files.isDirectory(folder)) {
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, Files::isRegularFile)) {
                 for (Path file : files) {
                     try {
                         if (file.toString().endsWith(".new")) {

@@ -79,6 +79,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     private final DriverHealth health;
     private final Sweeper sweeper;
     private final EarlyRequests early;
+    private final PublishingVolumes publishing;
     private final PodRecords records;
     private final Path pods;
     private final String node;
@@ -88,7 +89,15 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     /** Those that are running, or whose result kubelet has not seen, by target. Guarded by the monitor. */
     private final Map<Path, Publication> publications = new HashMap<>();
 
-    NodeService(CsiVolumes volumes, DriverHealth health, Sweeper sweeper, EarlyRequests early, Path pods, String node) {
+    NodeService(
+            CsiVolumes volumes,
+            DriverHealth health,
+            Sweeper sweeper,
+            EarlyRequests early,
+            PublishingVolumes publishing,
+            Path pods,
+            String node) {
+        this.publishing = publishing;
         this.volumes = volumes;
         this.health = health;
         this.sweeper = sweeper;
@@ -101,6 +110,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
     /** Continues to fill the early volumes of the driver's last run. */
     synchronized void resume() throws IOException {
         records.load();
+        publishing.load();
         for (NodePublishVolumeRequest request : early.load(pods)) {
             Path target = Path.of(request.getTargetPath()).normalize();
             try {
@@ -135,12 +145,11 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
         boolean isOnRecord = Files.isDirectory(target, LinkOption.NOFOLLOW_LINKS);
         Status status;
         try {
-            if (volumes.isMounted(target)) {
-                find(target).ifPresent(this::answered);
+            if (Volume.isForPublishing(request, pods)) {
+                publishing.mount(request, target);
                 status = Status.OK;
             } else {
-                records.requested(target);
-                status = attempt(request, Volume.of(request, pods), isOnRecord);
+                status = mount(request, target, isOnRecord);
             }
             health.clear(request.getTargetPath());
         } catch (StatusException | IOException | InterruptedException e) {
@@ -148,7 +157,6 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
             health.failed(request, status);
         }
         if (status.isOk()) {
-            records.mounted(request, target);
             sweeper.request();
             return status;
         }
@@ -167,6 +175,21 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
         return TRANSIENT.contains(status.getCode())
                 ? Status.FAILED_PRECONDITION.withDescription(status.getDescription())
                 : status;
+    }
+
+    private Status mount(NodePublishVolumeRequest request, Path target, boolean isOnRecord)
+            throws StatusException, IOException, InterruptedException {
+        Status status = Status.OK;
+        if (volumes.isMounted(target)) {
+            find(target).ifPresent(this::answered);
+        } else {
+            records.requested(target);
+            status = attempt(request, Volume.of(request, pods), isOnRecord);
+        }
+        if (status.isOk()) {
+            records.mounted(request, target);
+        }
+        return status;
     }
 
     /** Returns a success or the progress, and throws a failure. */
@@ -298,6 +321,7 @@ final class NodeService extends NodeGrpc.NodeImplBase implements AutoCloseable {
             }
             forget(running);
         }
+        publishing.unmount(target);
         volumes.unmount(target, Volume.recordFile(pods, target));
         records.unmounted(target);
         log.info("unmounted {}", target);

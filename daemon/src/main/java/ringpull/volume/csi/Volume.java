@@ -54,6 +54,7 @@ public record Volume(
         Optional<String> version,
         boolean warm,
         PodCredentials credentials) {
+    private static final String PUBLISH = "publish";
     private static final List<String> ATTRIBUTES = List.of(
             "source",
             "include",
@@ -66,7 +67,8 @@ public record Volume(
             "endpoint",
             "region",
             "identity",
-            "version");
+            "version",
+            PUBLISH);
     private static final String OF_KUBELET = "csi.storage.k8s.io/";
     private static final Pattern TARGET =
             Pattern.compile("([^\\x00]{0,255})/pods/[\\w-]+/volumes/kubernetes\\.io~csi/[\\w.~-]+/mount");
@@ -78,12 +80,7 @@ public record Volume(
     static Volume of(NodePublishVolumeRequest request, Path pods) throws StatusException, IOException {
         Path target = target(request, pods);
         Map<String, String> attributes = request.getVolumeContextMap();
-        // Without podInfoOnMount a tenant could write kubelet's attributes, but would not know its Pod's UID in
-        // advance.
-        if (!pods.relativize(target).getName(0).toString().equals(attributes.get(OF_KUBELET + "pod.uid"))) {
-            throw invalid("kubelet did not identify the Pod: set podInfoOnMount in the CSIDriver object");
-        }
-
+        checkPod(request, target, pods);
         for (String key : attributes.keySet()) {
             if (!key.startsWith(OF_KUBELET) && !ATTRIBUTES.contains(key)) {
                 throw invalid("volumeAttributes has the unknown key " + key + "; the keys are "
@@ -129,6 +126,32 @@ public record Volume(
         } catch (IllegalArgumentException e) {
             throw invalid(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static void checkPod(NodePublishVolumeRequest request, Path target, Path pods) throws StatusException {
+        // Without podInfoOnMount a tenant could write kubelet's attributes, but would not know its Pod's UID in
+        // advance.
+        if (!pods.relativize(target)
+                .getName(0)
+                .toString()
+                .equals(request.getVolumeContextMap().get(OF_KUBELET + "pod.uid"))) {
+            throw invalid("kubelet did not identify the Pod: set podInfoOnMount in the CSIDriver object");
+        }
+    }
+
+    /** Whether the Pod asks for a socket to publish, in place of files. */
+    static boolean isForPublishing(NodePublishVolumeRequest request, Path pods) throws StatusException {
+        Map<String, String> attributes = request.getVolumeContextMap();
+        if (!attributes.containsKey(PUBLISH)) {
+            return false;
+        }
+        checkPod(request, target(request, pods), pods);
+        if (!"true".equals(attributes.get(PUBLISH))
+                || attributes.keySet().stream().anyMatch(key -> !key.startsWith(OF_KUBELET) && !key.equals(PUBLISH))) {
+            throw invalid("a volume for publishing has only the attribute publish: \"true\". Its names are in"
+                    + " csi.publish in Ringpull's Helm values, and a source needs a volume of its own");
+        }
+        return true;
     }
 
     private static boolean isEarly(NodePublishVolumeRequest request) {

@@ -53,7 +53,12 @@ public final class NameMove {
 
     /** The number of versions that the name will keep. */
     public int keep(NameRecord record) {
-        return request.hasKeep() ? request.getKeep() : record.keptVersions();
+        int keep = request.hasKeep() ? request.getKeep() : record.keptVersions();
+        if (keep == 0 && !request.getPod().isEmpty()) {
+            throw new IllegalArgumentException(
+                    name + " keeps no version, and a Pod's files need a pin: pass --keep 1 or more");
+        }
+        return keep;
     }
 
     /** Applies a lower number of versions before the publication, for a store that needs their space. The current version stays. */
