@@ -24,7 +24,8 @@ class ModelAsBaseTest extends HubRingFixture {
     private Ran publish(LocalNode node, String... more) throws IOException {
         Path folder = Files.createDirectories(temp.resolve("step/weights")).resolveSibling("");
         Files.write(folder.resolve(FILE), tuned);
-        return node.run(Stream.concat(Stream.of("add", folder.toString(), "--name", "tuned", "--json"), Stream.of(more))
+        return node.run(Stream.concat(
+                        Stream.of("add", folder.toString(), "--name", "tuned", "--copies=1", "--json"), Stream.of(more))
                 .toArray(String[]::new));
     }
 

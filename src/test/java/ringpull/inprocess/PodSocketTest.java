@@ -22,6 +22,7 @@ import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.host.os.Descriptor;
 import ringpull.jobs.local.AddClient;
+import ringpull.store.StoredBlob;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.PodSocketsGrpc;
@@ -306,6 +307,19 @@ class PodSocketTest {
         nodes.getFirst().ringpull("add", folder("unpinned"), "--name", CANARY, "--keep", "0");
         assertEnds(Ran.against(pod, "add", folder("lost"), "--name", CANARY), 2, "--keep 1");
         assertThat(read(nodes.getFirst(), CANARY)).isEqualTo("unpinned");
+    }
+
+    @Test
+    void aBlobFromARegistryKeepsItsOriginWhenAPodPublishesTheSameBytes() throws Exception {
+        LocalNode node = grow(1).getFirst();
+        KnownBlob layer = node.pull(rings.getLast().blob(100));
+        Path folder = Files.createDirectory(temp.resolve("same"));
+        Files.write(folder.resolve("weights"), layer.bytes());
+
+        Ran added = Ran.against(serve(node, _ -> {}), "add", folder.toString(), "--name", CANARY);
+
+        assertThat(added.exitCode()).as(added.err()).isZero();
+        assertThat(node.store().find(layer.digest()).orElseThrow().sources()).doesNotContain(StoredBlob.ADDED);
     }
 
     @Test

@@ -22,7 +22,6 @@ import ringpull.core.limits.Caches;
 import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestJson;
 import ringpull.store.BlobStore;
-import ringpull.store.StoredBlob;
 import ringpull.v1.Contents;
 import ringpull.v1.FetchRequest;
 import ringpull.v1.ListRequest;
@@ -84,11 +83,6 @@ final class PodCommand implements AutoCloseable {
     PublishRequest publish(PublishRequest request) throws IOException, InterruptedException {
         check(request);
         reserve(request.getName(), request.getRoot());
-        for (ContentPart part : contents(Digest.parse(request.getRoot())).parts()) {
-            if (uploads.sizeOf(part.digest()).isPresent()) {
-                store.noteSource(part.digest(), StoredBlob.ADDED);
-            }
-        }
         return request.toBuilder().clearSamples().setPod(pod).build();
     }
 

@@ -78,7 +78,7 @@ final class PodUploads {
             return STORE_FULL;
         }
 
-        /** That waits until a version lists the blob. */
+        /** A Pod could otherwise lift the withdrawal of a layer, or its refusal by a signature policy. */
         @Override
         public boolean vouches() {
             return false;

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -13,6 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import ringpull.catalog.hub.ModelName;
 import ringpull.catalog.name.NamePattern;
 import ringpull.catalog.publish.keep.Inquiry;
 import ringpull.catalog.publish.keep.Retention;
@@ -61,14 +63,14 @@ public final class Withdrawals {
                 .toList();
         String repository = Reference.parse(name).withoutScheme();
         return pattern.or(content -> content.kind() == NamedContent.Kind.MODEL
-                && Reference.parse(content.name())
-                        .withoutScheme()
-                        .regionMatches(true, 0, repository, 0, repository.length())
-                && Reference.parse(content.name())
-                        .withoutScheme()
-                        .substring(repository.length())
-                        .matches("([/@].*)?")
-                && roots.stream().anyMatch(root -> PublishedNames.isVersion(content, root)));
+                && roots.stream().anyMatch(root -> PublishedNames.isVersion(content, root))
+                && Reference.parse(content.name()) instanceof Reference.Model model
+                && standsFor(ModelName.of(model).repository(), repository));
+    }
+
+    /** A model's name also finds the published name in lower case. */
+    private static boolean standsFor(String model, String published) {
+        return model.equals(published) || model.toLowerCase(Locale.ROOT).equals(published);
     }
 
     private static String name(NamePattern pattern) {

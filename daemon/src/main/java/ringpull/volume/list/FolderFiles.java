@@ -185,7 +185,7 @@ public final class FolderFiles {
         Map<String, Object> before = entries(found);
         for (Map.Entry<String, Object> entry : entries(now).entrySet()) {
             Object old = before.remove(entry.getKey());
-            boolean isSame = old instanceof Inode was && entry.getValue() instanceof Inode is
+            boolean isSame = (old instanceof Inode was && entry.getValue() instanceof Inode is)
                     ? withoutCtime(was).equals(withoutCtime(is))
                     : entry.getValue().equals(old);
             if (!isSame) {

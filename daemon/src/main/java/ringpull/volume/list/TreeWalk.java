@@ -116,7 +116,9 @@ final class TreeWalk {
         try {
             return Descriptor.openFolderItself(at);
         } catch (IOException e) {
-            Files.newDirectoryStream(folder).close(); // names the cause
+            try (var _ = Files.newDirectoryStream(folder)) {
+                // Opening it names the cause.
+            }
             throw new Changed(folder, "changed");
         }
     }

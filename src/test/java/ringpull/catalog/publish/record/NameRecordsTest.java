@@ -72,7 +72,8 @@ class NameRecordsTest {
                         switch (random.nextInt(7)) {
                             case 0 ->
                                 known.marking(
-                                        version -> version.root().equals(root), State.values()[random.nextInt(3)]);
+                                        version -> version.root().equals(root),
+                                        random.nextBoolean() ? State.RELEASED : State.REMOVED);
                             case 1 -> known.removed();
                             case 2 -> known.withKeep(setting);
                             case 3 -> known.withCopies(setting);

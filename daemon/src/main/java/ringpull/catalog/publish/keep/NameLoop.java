@@ -211,7 +211,7 @@ public final class NameLoop {
                         .filter(last -> last.ended.plus(last.pause).compareTo(shortage.countedAt()) >= 0)
                         .isEmpty())
                 .min(Comparator.comparing((Shortage shortage) -> !shortage.isCurrent())
-                        .thenComparing(shortage -> shortage.copies().size())
+                        .thenComparingInt(shortage -> shortage.copies().size())
                         .thenComparing(Shortage::name));
         if (next.isEmpty()) {
             return false;
