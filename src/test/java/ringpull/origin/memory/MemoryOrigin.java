@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import ringpull.core.blob.ByteRange;
 import ringpull.core.blob.ContentKind;
 import ringpull.core.blob.Digest;
+import ringpull.core.blob.ImageName;
 import ringpull.core.blob.Source;
 import ringpull.origin.Origin;
 import ringpull.origin.OriginException;
@@ -114,7 +115,7 @@ public final class MemoryOrigin implements Origin {
 
     @Override
     public TagAnswer resolve(Source repository, String tag) throws OriginException {
-        Digest digest = tags.get(new TagKey(repository, tag));
+        Digest digest = ImageName.isTag(tag) ? tags.get(new TagKey(repository, tag)) : Digest.parse(tag);
         if (digest == null) {
             ensureReachable();
             throw new OriginException.NotFound(ENDPOINT + " has no " + repository + ":" + tag);
