@@ -28,7 +28,11 @@ import ringpull.v1.PublishedVersion;
 class NameCopiesTest extends LocalRingFixture {
     private static final String NAME = "ring://acme/policy";
     private static final String FILE = "/acme/policy/resolve/%s/weights";
-    private static final Timeouts TIMEOUTS = Timeouts.STRETCHED.withStandard(Wait.NAME_CALL, Wait.SUSPICION_MIN);
+
+    /** A whole absence outlasts every test. A witness that has seen neither a holder nor its absence waits for a tenth of it. */
+    private static final Timeouts TIMEOUTS = Timeouts.STRETCHED
+            .withStandard(Wait.NAME_CALL, Wait.SUSPICION_MIN)
+            .with(Wait.NAME_ABSENCE, Duration.ofSeconds(140));
 
     @Override
     LocalRing make(Path directory) throws IOException {
@@ -138,6 +142,7 @@ class NameCopiesTest extends LocalRingFixture {
         String root = publish(nodes.getLast(), 1, "--copies", "1");
         assertThat(server.send("GET", FILE.formatted("main")).statusCode()).isEqualTo(200);
         server.awaitIdle();
+        nodes.get(1).awaitHolder(server.name(), KnownBlob.random(1, 100).digest());
         assertThat(server.ringpull("ls", NAME).out()).doesNotContain("incomplete");
 
         nodes.getLast().kill();

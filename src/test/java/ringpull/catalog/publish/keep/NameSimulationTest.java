@@ -128,6 +128,24 @@ class NameSimulationTest {
     }
 
     @Test
+    void aCopyThatWasNeverCountedIsReplacedWhenItsNodeIsForgotten() throws InterruptedException {
+        repeat(30, 4, 9, world -> {
+            Digest root = world.newRoot();
+            assertThat(world.publish(world.any(world.running()), root, Optional.empty()))
+                    .isTrue();
+            NameNode lost = world.any(world.holders(root));
+            world.crash(lost);
+            world.settle();
+
+            world.running().forEach(node -> node.forget(Set.of(lost)));
+            world.settle();
+
+            assertThat(world.holders(root)).hasSize(3);
+            assertThat(problems(world)).isEmpty();
+        });
+    }
+
+    @Test
     void aRingThatHasGrownTenfoldAnswers() throws InterruptedException {
         repeat(10, 1, 10, world -> {
             Digest root = publish(world);

@@ -20,6 +20,11 @@ final class VersionWatch {
     /** The names of the holders, and while copies are missing, also those of the silent ones. */
     private final Set<String> holders = new HashSet<>();
 
+    /** The names of the nodes that are awaited while copies are missing. One may be a holder that no census has counted. */
+    private Set<String> absentees = Set.of();
+
+    private boolean hasAbsenteeGone;
+
     private Optional<Duration> shortSince = Optional.empty();
     private Optional<Duration> surplusSince = Optional.empty();
     private boolean hasHolderLeft;
@@ -46,6 +51,14 @@ final class VersionWatch {
         hasHolderLeft =
                 isShort && (hasHolderLeft || isGone || census.holders(root).size() > copies.size());
         shortSince = isShort ? shortSince.or(() -> Optional.of(ring.uptime())) : Optional.empty();
+        hasAbsenteeGone = isShort
+                && (hasAbsenteeGone
+                        || absentees.stream()
+                                .anyMatch(name -> absence(ring, name).isGone()));
+        absentees = ring.others()
+                .filter(node -> isShort && ring.isAwaited(node.absence()))
+                .map(node -> node.member().name())
+                .collect(Collectors.toSet());
         if (!isShort) {
             return false;
         }
@@ -53,8 +66,9 @@ final class VersionWatch {
             return hasLasted(shortSince, ring, ring.patience())
                     && silent.stream().noneMatch(ring::isAwaited);
         }
-        boolean hasHeardAll = census.hasAllReplies() && ring.others().noneMatch(node -> ring.isAwaited(node.absence()));
+        boolean hasHeardAll = census.hasAllReplies() && absentees.isEmpty();
         return hasHolderLeft
+                || (hasHeardAll && hasAbsenteeGone)
                 || hasLasted(
                         shortSince, ring, hasHeardAll ? ring.patience().dividedBy(SETTLING_DIVISOR) : ring.patience());
     }
