@@ -258,7 +258,7 @@ final class ContentCall {
         try {
             pin(manifests);
         } catch (StoreFull e) {
-            // The mirror can serve manifests without the store. Any other caller learns how much space it needs in all.
+            // A copy can fetch manifests past the store. Any other caller learns how much space it needs in all.
             if (!request.getCopy()) {
                 pin(artifact.blobs().keySet());
             }

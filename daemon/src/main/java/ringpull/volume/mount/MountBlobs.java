@@ -256,8 +256,13 @@ final class MountBlobs implements ArtifactSource, ArtifactLinks.Originals, AutoC
     }
 
     @Override
-    public byte[] manifest(Source repository, Digest digest) throws IOException, InterruptedException {
-        try (InputStream in = read(digest)) {
+    public byte[] manifest(Source repository, Digest digest) throws IOException {
+        Optional<Descriptor> stored = open(digest);
+        if (stored.isEmpty()) {
+            return reader.manifest(repository, digest);
+        }
+        try (Descriptor file = stored.get();
+                InputStream in = Files.newInputStream(file.path())) {
             return in.readNBytes(ManifestJson.BYTES_MAX);
         }
     }

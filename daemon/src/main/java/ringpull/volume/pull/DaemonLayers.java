@@ -4,12 +4,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
@@ -42,9 +40,6 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
     /** The size of the layers that are pinned: downloaded ahead, or not yet closed. */
     private final AtomicLong heldBytes = new AtomicLong();
 
-    /** The mirror does not serve these. */
-    private final Set<String> privateManifests = new HashSet<>();
-
     private PullReport report = new PullReport();
     private Consumer<ImagePullEvent> listener = _ -> {};
 
@@ -65,25 +60,12 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
      */
     void begin(PullReport first, Consumer<ImagePullEvent> events) {
         dropAhead();
-
-        if (first.contents().getManifestsCount() > 0) {
-            remember(first.contents());
-        }
         report = first;
         listener = event -> {
             if (event.hasBlob() || event.hasQueued()) {
                 events.accept(event);
             }
         };
-    }
-
-    private Artifact remember(Contents contents) {
-        contents.getManifestsMap().forEach((digest, file) -> {
-            if (!digest.endsWith(":" + file)) {
-                privateManifests.add(digest);
-            }
-        });
-        return PullReport.artifact(contents);
     }
 
     @Override
@@ -99,13 +81,12 @@ public final class DaemonLayers implements ArtifactSource, AutoCloseable {
                 || PullReport.artifact(contents).repository().equals(Source.RING_ONLY)) {
             throw new IOException("it is not the name of an artifact");
         }
-        return remember(contents);
+        return PullReport.artifact(contents);
     }
 
     @Override
-    public byte[] manifest(Source repository, Digest digest) throws IOException, InterruptedException {
-        return reader.manifest(
-                digest, privateManifests.contains(digest.toString()) ? Optional.empty() : Optional.of(repository));
+    public byte[] manifest(Source repository, Digest digest) throws IOException {
+        return reader.manifest(repository, digest);
     }
 
     @Override

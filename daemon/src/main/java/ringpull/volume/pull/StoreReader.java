@@ -27,6 +27,7 @@ import ringpull.core.manifest.ManifestJson;
 import ringpull.host.containerd.MirrorClient;
 import ringpull.host.os.Descriptor;
 import ringpull.host.os.UnixSocket;
+import ringpull.v1.FetchRequest;
 import ringpull.v1.LendReply;
 import ringpull.volume.list.ArtifactSource;
 import ringpull.volume.list.LentFile;
@@ -60,17 +61,21 @@ public final class StoreReader implements AutoCloseable {
                 : daemon.read(digest).closingData();
     }
 
-    /**
-     * Like {@link #open}. The control socket comes first, because a client for the mirror takes long to start. The mirror also serves
-     * a manifest for which the store had no space.
-     */
-    byte[] manifest(Digest digest, Optional<Source> repository) throws IOException, InterruptedException {
+    /** Reads through the control socket, also if the store has no space, because the mirror serves no list of added files. */
+    public byte[] manifest(Source repository, Digest digest) throws IOException {
         try {
             return daemon.readWhole(digest, ManifestJson.BYTES_MAX);
-        } catch (CommandFailed e) {
-            return mirror().manifest(repository.orElseThrow(() -> e), digest)
-                    .json()
-                    .toByteArray();
+        } catch (CommandFailed notStored) {
+            FetchRequest request = FetchRequest.newBuilder()
+                    .setBlob(FetchRequest.Blob.newBuilder()
+                            .setRepository(repository.wireName())
+                            .setDigest(digest.toString()))
+                    .setMayBypassStore(true)
+                    .build();
+            try (PullStream call = daemon.fetch(request, _ -> {})) {
+                var _ = call.await().orElseThrow(() -> notStored);
+                return call.data().readNBytes(ManifestJson.BYTES_MAX);
+            }
         }
     }
 
