@@ -28,6 +28,7 @@ import ringpull.core.limits.Caches;
 import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
+import ringpull.core.manifest.ContentPart;
 import ringpull.core.manifest.ManifestType;
 import ringpull.fetch.BlobRequest;
 import ringpull.fetch.BlobSupplier;
@@ -41,6 +42,7 @@ import ringpull.origin.PublicContent;
 import ringpull.origin.StreamThreads;
 import ringpull.origin.hub.HubScope;
 import ringpull.store.BlobStore;
+import ringpull.store.PinOwner;
 import ringpull.store.StoredBlob;
 
 /**
@@ -48,7 +50,7 @@ import ringpull.store.StoredBlob;
  *
  * <p>A blob can be requested under any name or none, so the repositories through which this node served it before are checked as
  * well. If one of those is withdrawn, a trusted origin must confirm that a repository that is still open has the blob. A
- * client's own registry could confirm anything.
+ * client's own registry could confirm anything. A blob that a published version lists stays readable, because its publisher had the bytes.
  */
 public final class PublicBlobs implements Blobs {
     private static final int CONFIRMATIONS_MAX = 16_384;
@@ -75,6 +77,9 @@ public final class PublicBlobs implements Blobs {
 
     /** The same without expiry, for outages. */
     private final Map<Place, Boolean> lastAnswers = Caches.map(CONFIRMATIONS_MAX);
+
+    /** Stored blobs that a published version is known to list. */
+    private final Map<Digest, Boolean> published = Caches.map(CONFIRMATIONS_MAX);
 
     private record Place(Source repository, ContentKind kind, Digest digest) {}
 
@@ -170,6 +175,9 @@ public final class PublicBlobs implements Blobs {
         if (named.filter(withdrawn::contains).isPresent()) {
             return named;
         }
+        if (named.isEmpty() && isPublished(request.digest())) {
+            return Optional.empty();
+        }
         List<Source> open = candidates(sources, recorded).limit(CANDIDATES_MAX).toList();
         boolean isPublic = isElsewhere(open, recorded, kind, request.digest())
                 || (from instanceof Source.Url && stored.isPresent() && isAtUrl(from, stored.get()));
@@ -200,7 +208,24 @@ public final class PublicBlobs implements Blobs {
         sources.forEach(
                 source -> access.refresh(scope(source).orElseThrow(), () -> origin.probe(source, kind, digest)));
         return sources.stream().anyMatch(this::isWithdrawn)
-                && candidates(sources, sources).noneMatch(source -> hadBlob(new Place(source, kind, digest), sources));
+                && candidates(sources, sources).noneMatch(source -> hadBlob(new Place(source, kind, digest), sources))
+                && !isPublished(digest);
+    }
+
+    /** Takes note of the parts of a version that the record of a published name has. */
+    public void notePublished(List<ContentPart> parts) {
+        parts.stream().map(ContentPart::digest).filter(blobs::isStored).forEach(digest -> published.put(digest, true));
+    }
+
+    /** A holder serves members without resolving the name, so its pins count too. */
+    private boolean isPublished(Digest digest) {
+        if (!published.containsKey(digest)
+                && store.pins().of(PinOwner.Kind.PUBLISHER).stream()
+                        .flatMap(pin -> pin.content().parts().stream())
+                        .anyMatch(part -> part.digest().equals(digest))) {
+            published.put(digest, true);
+        }
+        return published.containsKey(digest);
     }
 
     /** The repositories from which an origin is known to have sent stored blobs to this node. */

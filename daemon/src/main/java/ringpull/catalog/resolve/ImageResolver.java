@@ -170,6 +170,9 @@ final class ImageResolver {
                     .images()
                     .admit(image.name(), image.root(), caller.platform(), tenant.flatMap(TenantPull::authorization));
         }
+        if (image.name().isPublished()) {
+            services.tenants().get().blobs().notePublished(image.parts());
+        }
         return new Resolved.Artifact(manifests, tenant, () -> notes(image), image.name());
     }
 
