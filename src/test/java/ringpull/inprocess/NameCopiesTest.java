@@ -191,6 +191,10 @@ class NameCopiesTest extends LocalRingFixture {
 
         desk.ringpull("tag", NAME + "@" + roots.get(3), NAME);
         assertEnds(nodes.getFirst().run("rm", NAME + "@" + roots.get(1)), 1, "keeps a copy on this node");
+        assertThat(nodes.getFirst()
+                        .ringpull("rm", "--everywhere", "--dry-run", NAME + "@" + roots.get(1))
+                        .out())
+                .contains("would remove " + NAME + "@" + roots.get(1));
         assertThat(nodes.getFirst().ringpull("unpin", NAME).err()).contains("keeps a copy on this node");
         assertEnds(nodes.getFirst().run("unpin", NAME), 1, "keeps a copy on this node");
 

@@ -175,8 +175,9 @@ final class PodCalls extends HandlerRegistry {
             try {
                 if (request == null || !ListedFields.part(request, FIELDS).equals(request)) {
                     throw Rights.denied(
-                            "the command has an option that is closed to Pods, such as --pin, --force, --on or"
-                                    + " --mounts, or it is of a later release than the daemon");
+                            "this command or option is closed to Pods, or is of a later release than the daemon. A Pod"
+                                    + " can run only add --name, tag, ls and rm, without --pin, --force, --on or"
+                                    + " --mounts");
                 }
                 checked = replies.rule.check.apply(replies.command, request);
             } catch (IOException | InterruptedException | RuntimeException e) {

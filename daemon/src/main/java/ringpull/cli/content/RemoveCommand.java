@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -141,8 +142,16 @@ public final class RemoveCommand extends ControlCommand {
         return nodes.isWanted() ? HostList.compress(where) + ": " : "";
     }
 
+    /** A node reports only the name, also if single versions of it were requested. */
+    private Stream<String> asTyped(String name) {
+        List<String> versions =
+                names.stream().filter(typed -> typed.startsWith(name + "@")).toList();
+        return versions.isEmpty() || names.contains(name) ? Stream.of(name) : versions.stream();
+    }
+
     private String summary(NodeRemoval node) {
-        String removed = node.getNamesList().stream().distinct().collect(Collectors.joining(", "));
+        String removed =
+                node.getNamesList().stream().flatMap(this::asTyped).distinct().collect(Collectors.joining(", "));
         // A Pod does not learn the number.
         String blobs = node.getBlobs() == 0 && node.getFreedBytes() > 0
                 ? ""

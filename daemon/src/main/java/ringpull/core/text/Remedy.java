@@ -13,7 +13,8 @@ public enum Remedy {
                     + " config.prefetch.images"),
     START_HELPER(
             "start ringpull-helper.service",
-            "set the chart's value containerd.shareImages=true, which adds the root helper"),
+            "wait for the Pod's container \"helper\". If it has none, set the chart's value"
+                    + " containerd.shareImages=true"),
     START_NVMEOF(
             "start ringpull-helper.service, then restart this daemon",
             "install the package on the node in place of the chart"),
