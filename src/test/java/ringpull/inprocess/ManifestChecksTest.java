@@ -309,6 +309,19 @@ class ManifestChecksTest extends ChangingRegistryFixture {
         assertThat(requestsOf(() -> resolve(node.mirror(), node, true))).isEqualTo(2);
     }
 
+    @Test
+    void aFirstPrivatePullDownloadsEachManifestOnce() throws Exception {
+        LocalNode node = start();
+        registry.privateRepositories.add(APP);
+
+        assertThat(through(node, Kind.CONTAINERD, true).pull(APP, "v1")).contains(IMAGE.root());
+
+        assertThat(registry.answers())
+                .filteredOn(answer -> answer.method().equals("GET") && answer.status() < 300)
+                .map(answer -> answer.reference())
+                .containsOnlyOnce(IMAGE.root(), PLATFORM);
+    }
+
     /** As public.ecr.aws does. */
     @ParameterizedTest
     @ValueSource(ints = {401, 403})

@@ -185,7 +185,7 @@ final class RegistryClient {
         return head.isPresent() ? head.get() : downloaded(manifest);
     }
 
-    static TagAnswer downloaded(HttpContent.Get manifest) throws OriginException, InterruptedException {
+    private static TagAnswer downloaded(HttpContent.Get manifest) throws OriginException, InterruptedException {
         return hashed(read(manifest));
     }
 
@@ -416,7 +416,7 @@ final class RegistryClient {
         }
     }
 
-    private static ManifestAnswer read(HttpContent.Get manifest) throws OriginException, InterruptedException {
+    static ManifestAnswer read(HttpContent.Get manifest) throws OriginException, InterruptedException {
         try (EndpointAnswer reached = manifest.send("GET", MANIFEST_HEADERS, Purpose.ANSWER)) {
             HttpAnswer answer = reached.answer();
             if (answer.status() != 200) {
@@ -434,7 +434,7 @@ final class RegistryClient {
     }
 
     /** Computes a manifest's digest. A SHA-256 digest in the header must match; other algorithms are ignored. */
-    private static TagAnswer hashed(ManifestAnswer manifest) throws OriginException {
+    static TagAnswer hashed(ManifestAnswer manifest) throws OriginException {
         HttpAnswer answer = manifest.reached.answer();
         byte[] bytes = ContentEncoding.undo(manifest.bytes, MANIFEST_BYTES_MAX).orElse(manifest.bytes);
         Digest digest = Digest.of(bytes);
@@ -446,5 +446,5 @@ final class RegistryClient {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record ManifestAnswer(EndpointAnswer reached, byte[] bytes, Optional<String> mediaType) {}
+    record ManifestAnswer(EndpointAnswer reached, byte[] bytes, Optional<String> mediaType) {}
 }

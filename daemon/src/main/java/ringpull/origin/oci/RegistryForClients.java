@@ -29,6 +29,7 @@ import ringpull.origin.http.HttpContent;
 import ringpull.origin.http.HttpEndpoint.Purpose;
 import ringpull.origin.http.HttpEnvironment;
 import ringpull.origin.http.HttpUrl;
+import ringpull.origin.http.InMemoryStream;
 
 /**
  * Sends requests with clients' credentials to the registry itself, never to a cache. Requires TLS or loopback: otherwise an
@@ -45,6 +46,7 @@ final class RegistryForClients {
     private static final Duration TOKEN_REUSED = Duration.ofSeconds(50);
 
     private final Map<Repository, String> anonymousTokens;
+    private final CheckedManifests downloads;
     private final RegistryEndpoint endpoint;
     private final Failover<RegistryEndpoint> asked;
     private final boolean basic;
@@ -66,6 +68,7 @@ final class RegistryForClients {
         this.asked = new Failover<>(List.of(endpoint), httpEnvironment);
         this.basic = basic;
         this.anonymousTokens = Caches.map(TOKENS_MAX, TOKEN_REUSED, httpEnvironment.clock());
+        this.downloads = new CheckedManifests(httpEnvironment.clock());
         this.sizes = sizes;
     }
 
@@ -231,8 +234,7 @@ final class RegistryForClients {
                         : blob(registry, repository, Digest.parse(reference), authorization));
     }
 
-    private static TagAnswer manifest(
-            RegistryEndpoint registry, Repository repository, String reference, String authorization)
+    private TagAnswer manifest(RegistryEndpoint registry, Repository repository, String reference, String authorization)
             throws OriginException, InterruptedException {
         Matcher bundle = SignatureTags.BUNDLE.matcher(reference);
         if (bundle.matches()) {
@@ -248,7 +250,7 @@ final class RegistryForClients {
                         Optional.of(authorization),
                         get(registry, repository, ContentKind.MANIFEST, reference, authorization),
                         RegistryClient::tagAnswer,
-                        RegistryClient::downloaded);
+                        manifest -> downloads.check(manifest, repository, authorization, registry.site()));
     }
 
     /**
@@ -290,6 +292,10 @@ final class RegistryForClients {
     OriginStream open(Repository repository, ContentKind kind, Digest digest, long offset, String authorization)
             throws OriginException, InterruptedException {
         checkUnlessAnonymous(authorization);
+        Optional<InMemoryStream> checked = downloads.take(repository, digest, offset, authorization);
+        if (checked.isPresent()) {
+            return checked.get();
+        }
         return asked.ask(
                 RequestKind.content(repository, kind, digest).with(Optional.of(authorization)),
                 registry -> HttpContent.open(
@@ -301,6 +307,10 @@ final class RegistryForClients {
     OriginStream openRun(Repository repository, ContentKind kind, Digest digest, ByteRange run, String authorization)
             throws OriginException, InterruptedException {
         checkUnlessAnonymous(authorization);
+        Optional<InMemoryStream> checked = downloads.take(repository, digest, run.offset(), authorization);
+        if (checked.isPresent()) {
+            return checked.get().upTo(run.end());
+        }
         return asked.once(
                 RequestKind.content(repository, kind, digest).with(Optional.of(authorization)),
                 _ -> false,
