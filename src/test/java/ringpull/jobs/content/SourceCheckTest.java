@@ -98,12 +98,12 @@ class SourceCheckTest {
 
     @Test
     void aManifestIsAskedForByItsDigest() throws Exception {
-        registries.put(APP, ContentKind.MANIFEST, blob.digest(), "application/x", blob.bytes());
+        give(APP, blob.bytes());
         ContainerdBlob manifest =
                 new ContainerdBlob(blob.digest(), blob.size(), true, List.of("own.test/team/app"), List.of());
         assertThat(check.verified(manifest, file)).isEmpty();
 
-        registries.tag(APP, blob.digest().toString(), blob.digest());
+        registries.put(APP, ContentKind.MANIFEST, blob.digest(), "application/x", blob.bytes());
 
         assertThat(check.verified(manifest, file)).isEqualTo(Set.of(APP.toString()));
     }
