@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import ringpull.Slow;
 import ringpull.cli.Ran;
+import ringpull.transport.Await;
 
 /** Pins that other nodes keep for a publisher, after {@code add --copies} and after a drain. */
 @Slow
@@ -172,6 +173,7 @@ class AddCopiesTest extends LocalRingFixture {
 
         trainer.ringpull("drain");
         trainer.stop();
+        Await.until("the trainer to have left", () -> staying.view().membersAlive() == 1);
 
         assertThat(pinned(staying, "publisher")).containsExactlyInAnyOrder(first, second);
         assertThat(pinned(staying, "operator")).isEmpty();

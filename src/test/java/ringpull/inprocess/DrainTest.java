@@ -345,6 +345,7 @@ class DrainTest extends LocalRingFixture {
                 "add",
                 "--name",
                 "policy",
+                "--copies=1", // a second copy would wait until the drain has ended
                 Files.writeString(temp.resolve("step"), "step").toString());
         leaving.ringpull("pin", early.toString());
         staying.speedUp();

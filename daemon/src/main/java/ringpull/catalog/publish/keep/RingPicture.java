@@ -108,10 +108,11 @@ public record RingPicture(
                         > 1;
     }
 
-    /** For {@link NameReply#sightings}. */
+    /** For {@link NameReply#sightings}. A witness that is gone counts as stopped, because a new member may never have heard of it. */
     public Map<MemberId, Absence> sightings(NameRecord record) {
         Map<MemberId, Absence> seen = new HashMap<>();
         record.witnesses().members().forEach(witness -> seen.put(witness.id(), absence(witness)));
+        seen.replaceAll((_, absence) -> absence.isGone() ? new Absence(Presence.STOPPED, absence.lasted) : absence);
         seen.values().removeIf(absence -> !absence.wasSeen());
         return seen;
     }
