@@ -146,6 +146,24 @@ class NameSimulationTest {
     }
 
     @Test
+    void aNewMemberPublishesBeforeAWitnessThatIsGoneHasBeenReplaced() throws InterruptedException {
+        repeat(10, 2, 2, world -> {
+            publish(world);
+            NameNode gone = world.any(world.running());
+            world.stop(gone);
+            NameNode staying = world.running().getFirst();
+            staying.look();
+            staying.forget(Set.of(gone));
+
+            NameNode newcomer = world.join();
+            world.running().forEach(NameNode::look);
+
+            assertThat(world.publish(newcomer, world.newRoot(), Optional.empty()))
+                    .isTrue();
+        });
+    }
+
+    @Test
     void aRingThatHasGrownTenfoldAnswers() throws InterruptedException {
         repeat(10, 1, 10, world -> {
             Digest root = publish(world);

@@ -113,24 +113,30 @@ final class NameWorld {
     void grow(int count) throws InterruptedException {
         log("grows by " + count);
         for (int i = 0; i < count; i++) {
-            NameNode node = new NameNode(
-                    this,
-                    new Member(
-                            MemberId.random(random),
-                            1,
-                            "n" + nodes.size(),
-                            List.of("10.0.0.1"),
-                            1,
-                            2,
-                            "r" + random.nextInt(3),
-                            "",
-                            List.of("tcp")));
-            node.side = nodes.isEmpty() ? 0 : any(nodes).side;
-            nodes.add(node);
-            byId.put(node.member.id(), node);
-            node.start();
+            var _ = join();
         }
         settle();
+    }
+
+    /** Starts a new node. No node has noticed it yet. */
+    NameNode join() {
+        NameNode node = new NameNode(
+                this,
+                new Member(
+                        MemberId.random(random),
+                        1,
+                        "n" + nodes.size(),
+                        List.of("10.0.0.1"),
+                        1,
+                        2,
+                        "r" + random.nextInt(3),
+                        "",
+                        List.of("tcp")));
+        node.side = nodes.isEmpty() ? 0 : any(nodes).side;
+        nodes.add(node);
+        byId.put(node.member.id(), node);
+        node.start();
+        return node;
     }
 
     /** The nodes notice what has changed, and react. */
