@@ -67,9 +67,9 @@ import ringpull.volume.list.FolderFiles;
             "  ringpull add /checkpoints/step-200 --name policy --copies 2",
             "",
             "Keys of --json, printed at the end: root (the digest of the whole set), size_bytes, files [path, digest,"
-                + " size_bytes], warnings; with --copies or --name: copies (the nodes); with --name: name, base (its"
-                + " version), moved_bytes (what a node with the base downloads), and delta_bytes for each file that"
-                + " has a delta"
+                + " size_bytes], warnings; with --copies or --name: copies (the nodes); with --name: name, moved_bytes"
+                + " (what a node with the base downloads), base (its version), and delta_bytes for each file that has"
+                + " a delta"
         })
 public final class AddCommand extends ControlCommand {
     private final boolean terminal;

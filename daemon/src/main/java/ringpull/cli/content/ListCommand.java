@@ -82,9 +82,8 @@ import ringpull.v1.VersionsReply;
                 + " unpacked_nodes, not_unpacked_nodes, downloading_nodes, download_percent (of the slowest), holders"
                 + " (the first 8, with --everywhere), lacking and unpinned (host lists), mount_points (not with"
                 + " --everywhere), outage (pinned, recorded or none; empty unless it is an image's tag), outage_until,"
-                + " signature (this node's last verdict; empty without a policy, and always empty with --everywhere)],"
-                + " versions [name, version, current, published, publisher, pod, copies, wanted_copies] (only for"
-                + " ring://), "
+                + " signature (this node's last verdict; empty without a policy, or with --everywhere)], versions"
+                + " [name, version, current, published, publisher, pod, copies, wanted_copies] (only for ring://), "
                     + NodesOption.MISSED_KEYS,
             "",
             "Keys with --mounts: total, selected, missed, mounts [node, mount_point, name, version, pod_uid, volume,"
