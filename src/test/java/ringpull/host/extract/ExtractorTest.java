@@ -230,8 +230,8 @@ class ExtractorTest {
             assertThat(Files.readAllLines(process.resolve("maps")))
                     .filteredOn(mapping -> mapping.endsWith("extractor.aot"))
                     .isNotEmpty()
-                    .as("the cache is private, and not at its preferred address")
-                    .allMatch(mapping -> mapping.matches("(?!800)\\S+ ...p .*"));
+                    .as("the cache is private, and not at its preferred address, 0x800000000")
+                    .allMatch(mapping -> mapping.matches("(?!800\\p{XDigit}{6}-)\\S+ ...p .*"));
             List<String> statuses = new ArrayList<>();
             try (Stream<Path> threads = Files.list(process.resolve("task"))) {
                 for (Path thread : threads.toList()) {
