@@ -48,6 +48,28 @@ class PulledModelTest extends HubRingFixture {
     }
 
     @Test
+    void aSecondNodeDoesNotLookUpEachOfManySmallFiles() throws Exception {
+        for (int i = 0; i < 60; i++) {
+            hub.with("samples/" + i + ".json", ("sample " + i).getBytes(UTF_8));
+        }
+        LocalNode first = grow(1).getFirst();
+        first.ringpull("pull", NAME);
+        grow(1);
+        LocalNode late = ring.nodes().getLast();
+        for (byte[] file : hub.files().values()) {
+            late.awaitHolder(first.name(), Digest.of(file));
+        }
+        int earlier = hub.requests().size();
+
+        late.ringpull("pull", NAME, "--to", temp + "/copy");
+
+        assertThat(hub.requests().stream().skip(earlier)).noneMatch(request -> request.contains("/samples/"));
+        hub.files()
+                .forEach((path, bytes) ->
+                        assertThat(temp.resolve("copy/" + path)).hasBinaryContent(bytes));
+    }
+
+    @Test
     void everyNodeAnswersFromTheList() throws Exception {
         hub.with("code/__init__.py", new byte[0]);
         LocalNode first = grow(1).getFirst();

@@ -1,6 +1,7 @@
 package ringpull.catalog.hub;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import ringpull.core.blob.Digest;
@@ -84,6 +85,11 @@ public final class ScriptedHub implements Hub {
         @Override
         public Optional<CommitFiles> find(HubRepository repository, String commit, Optional<String> authorization) {
             return Optional.empty();
+        }
+
+        @Override
+        public List<Known> recall(HubRepository repository, String revision) {
+            return List.of();
         }
 
         @Override

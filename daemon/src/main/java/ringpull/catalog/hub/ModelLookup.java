@@ -33,6 +33,9 @@ final class ModelLookup {
     /** The hub's list states the SHA-256 only of large files. Each other file needs its own request. */
     private static final int REQUESTS_AT_ONCE = 8;
 
+    /** More lookups than this take longer than a search for another member's list, which has their results. */
+    private static final int LOOKUPS_WITHOUT_SEARCH_MAX = 4 * REQUESTS_AT_ONCE;
+
     /** A home repeats its answer for this long. */
     private static final Duration HASHING_POLL = Duration.ofSeconds(1);
 
@@ -108,6 +111,7 @@ final class ModelLookup {
         if (refusal.isPresent()) {
             files.replaceAll(file -> file.unknown(refusal.get()));
         } else {
+            adoptDigests(commit);
             Collections.copy(
                     files,
                     Tasks.results(
@@ -190,6 +194,25 @@ final class ModelLookup {
                 || (response.age().isPresent() && hub.pause(sample.get()).isPositive());
         HubFailed refusal = ModelListing.unavailable(name.toString(), answer.status(), answer.headers());
         return isRefused ? Optional.of(refusal) : Optional.empty();
+    }
+
+    /** Takes the digests that a member has already looked up. The names and sizes stay those that the hub has listed. */
+    private void adoptDigests(String commit) throws InterruptedException {
+        if (authorization.isPresent()
+                || files.stream().filter(file -> file.digest().isEmpty()).count() <= LOOKUPS_WITHOUT_SEARCH_MAX) {
+            return;
+        }
+        for (Commits.Known known : hub.commits().recall(repository, commit)) {
+            files.replaceAll(file -> file.digest().isPresent() ? file : withDigestFrom(known.files(), file));
+        }
+    }
+
+    private File withDigestFrom(CommitFiles list, File file) {
+        Optional<Digest> digest = list.find(file.path())
+                .filter(entry -> entry.sizeBytes() == file.sizeBytes())
+                .flatMap(CommitFiles.Entry::digest);
+        digest.ifPresent(known -> found.put(file.path(), known));
+        return new File(file.path(), file.sizeBytes(), digest);
     }
 
     private File lookUp(String commit, File file) throws InterruptedException {
