@@ -411,6 +411,22 @@ class SharedFoldersTest {
     }
 
     @Test
+    void aDataSetIsRefusedIfOneOfItsFoldersIsInNoShare() throws IOException, InterruptedException {
+        Path top = Files.createDirectory(temp.resolve("top"));
+        share = Files.createDirectory(top.resolve("inside"));
+        for (int i = 0; i <= 1000; i++) {
+            Files.writeString(share.resolve("sample-" + i), "sample " + i);
+        }
+        Files.writeString(Files.createDirectory(top.resolve("outside")).resolve("sample"), "local");
+
+        Ran ran = grow(1, "").getFirst().run("pull", "--to", to("data"), "file://" + top);
+
+        assertThat(ran.exitCode()).isEqualTo(ExitCode.FAILED);
+        assertThat(ran.err()).contains("outside/sample is in no shared folder");
+        assertThat(temp.resolve("data")).doesNotExist();
+    }
+
+    @Test
     void onlyAnOpenFileOfAShareIsPulled() throws IOException, InterruptedException {
         LocalNode node = grow(1, "").getFirst();
         LocalNode without = ring.grow(1).getFirst();

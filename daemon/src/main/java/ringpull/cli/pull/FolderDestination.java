@@ -14,7 +14,6 @@ import ringpull.cli.common.ControlCommand;
 import ringpull.cli.common.Json;
 import ringpull.cli.common.Text;
 import ringpull.cli.pull.PullCommand.Placed;
-import ringpull.core.blob.Reference;
 import ringpull.volume.folder.PlacedLayer;
 import ringpull.volume.pull.AtomicWriter;
 import ringpull.volume.pull.FolderWriter;
@@ -47,16 +46,13 @@ final class FolderDestination implements Destination {
 
     @Override
     public void plan(ControlClient daemon, List<PullTarget> all) throws CommandFailed {
-        ShareLister.check(daemon, without(all, ShareLister.withoutCtime(all)));
+        ShareLister.checkForCopy(daemon, without(all, ShareLister.withoutCtime(all))); // a refusal must leave no folder
         direct = Set.copyOf(directFiles(all));
         List<PullTarget> pulled = without(all, direct);
         hasTotal = !command.json()
                 && all.size() > 1
                 && !pulled.isEmpty()
                 && pulled.stream().allMatch(file -> file.listedBytes().isPresent());
-        if (all.size() == 1 && !pulled.isEmpty() && all.getFirst().reference() instanceof Reference.Shared) {
-            ShareLister.checkEach(daemon, all); // a refusal must leave no folder
-        }
     }
 
     @Override

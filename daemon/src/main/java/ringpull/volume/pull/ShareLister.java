@@ -6,9 +6,11 @@ import java.nio.file.FileSystemLoopException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import ringpull.api.client.CommandFailed;
@@ -126,6 +128,21 @@ public final class ShareLister {
         if (targets.stream().filter(target -> ListedPath.of(target).isPresent()).count() > 1) {
             checkEach(daemon, targets);
         }
+    }
+
+    /** Like {@link #checkEach}, for {@code --to}. Of the files that are {@link #tooSmall}, one in each folder shows that a share has them. */
+    public static void checkForCopy(ControlClient daemon, List<PullTarget> targets) throws CommandFailed {
+        Set<PullTarget> small = Set.copyOf(tooSmall(targets));
+        Set<Path> folders = new HashSet<>();
+        checkEach(
+                daemon,
+                targets.stream()
+                        .filter(target -> !small.contains(target)
+                                || folders.add(ListedPath.of(target)
+                                        .orElseThrow()
+                                        .real()
+                                        .resolveSibling("")))
+                        .toList());
     }
 
     /** Like {@link #check}, also for a single file. */
