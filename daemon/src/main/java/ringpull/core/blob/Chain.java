@@ -12,13 +12,16 @@ public final class Chain {
     private static final int STAGING_BYTES = 16 << 10;
     private static final int LENGTH_BYTES = Long.BYTES;
 
+    /** A tree has a chain for each file, and a direct buffer is expensive to allocate. */
+    private static final ThreadLocal<ByteBuffer> STAGING =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(STAGING_BYTES));
+
     private final Sha256 sha256;
     private final ByteBuffer value;
 
     /** Buffers an incomplete block. It has space for two blocks, which the final padding may need. */
     private final ByteBuffer open;
 
-    private ByteBuffer staging = ByteBuffer.allocate(0);
     private long hashedBytes;
 
     /** Starts at offset 0, with the fastest SHA-256 implementation on this host. */
@@ -76,10 +79,8 @@ public final class Chain {
     }
 
     /** Copies whole blocks to a direct buffer, because native code cannot read the heap. */
-    private ByteBuffer staged(ByteBuffer bytes) {
-        if (staging.capacity() == 0) {
-            staging = ByteBuffer.allocateDirect(STAGING_BYTES);
-        }
+    private static ByteBuffer staged(ByteBuffer bytes) {
+        ByteBuffer staging = STAGING.get();
         int length = Math.min(bytes.remaining() / Sha256.BLOCK_BYTES * Sha256.BLOCK_BYTES, STAGING_BYTES);
         staging.clear().put(0, bytes, bytes.position(), length).limit(length);
         bytes.position(bytes.position() + length);
