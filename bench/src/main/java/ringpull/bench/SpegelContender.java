@@ -14,7 +14,6 @@ final class SpegelContender extends Contender {
 
     private static final int MIRROR_PORT = 5010;
     private static final int ROUTER_PORT = 5011;
-    private static final int SEED_PORT = 5012;
     private static final int METRICS_PORT = 5013;
     private static final long WAIT_NANOS_MAX = 60_000_000_000L;
     private static final long POLL_MILLIS = 50;
@@ -33,9 +32,8 @@ final class SpegelContender extends Contender {
                     "--registry-addr=" + host.address() + ":" + MIRROR_PORT,
                     "--router-addr=" + host.address() + ":" + ROUTER_PORT,
                     "--metrics-addr=" + host.address() + ":" + METRICS_PORT,
-                    "--bootstrap-kind=http",
-                    "--http-bootstrap-addr=" + host.address() + ":" + SEED_PORT,
-                    "--http-bootstrap-peer=http://" + testbed.nodes.getFirst().address() + ":" + SEED_PORT));
+                    "--bootstrap-kind=dns",
+                    "--dns-bootstrap-domain=" + testbed.nodes.getFirst().address()));
             testbed.started.add(() -> process.destroyForcibly().waitFor());
             containerd.mirror(testbed.registry, mirror(host), testbed.registryUrl);
             mirrorPids.add(process.pid());
