@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 import ringpull.core.blob.Digest;
 import ringpull.core.blob.Repository;
 import ringpull.core.blob.Source;
+import ringpull.core.limits.Caches;
 
 /**
  * The part of a repository that the hub allows or refuses as a whole.
@@ -35,6 +36,9 @@ public record HubScope(String repository, Part part) {
 
     /** A server may resolve such a path to another repository. */
     private static final Pattern TRAVERSAL = Pattern.compile("(?:\\.|%2e){2}(?:[/\\\\;]|%2f|%5c|$)");
+
+    /** Each check of a stored file asks for its guard several times, and the patterns take most of that check's time. */
+    private static final Map<Source, Optional<Source>> GUARDS = Caches.map(256);
 
     /** A gated repository has a public API, and may have a public model card. A private one has neither. */
     public enum Part {
@@ -102,7 +106,9 @@ public record HubScope(String repository, Part part) {
 
     /** The name of the record that guards a file's content. */
     public static Optional<Source> ofFile(Source file) {
-        return HubPath.of(file).flatMap(path -> allowedBy(path, 200)).map(HubScope::name);
+        return GUARDS.computeIfAbsent(
+                file,
+                _ -> HubPath.of(file).flatMap(path -> allowedBy(path, 200)).map(HubScope::name));
     }
 
     public HubScope with(Part other) {
