@@ -13,6 +13,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import ringpull.Slow;
+import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
@@ -67,6 +68,30 @@ class PulledModelTest extends HubRingFixture {
         hub.files()
                 .forEach((path, bytes) ->
                         assertThat(temp.resolve("copy/" + path)).hasBinaryContent(bytes));
+    }
+
+    @Test
+    void aPublicReadmeOpensNoOtherFileOfAModelThatHasBecomeGated() throws Exception {
+        hub.with("README.md", "the largest file".getBytes(UTF_8)).with("recipe.yaml", "gated".getBytes(UTF_8));
+        LocalNode node = grow(1).getFirst();
+        node.ringpull("pull", NAME);
+        hub.rule(exchange -> {
+            String path = exchange.getRequestURI().getPath();
+            boolean isGated = path.contains("/resolve/") && !path.endsWith("README.md");
+            if (isGated) {
+                exchange.getResponseHeaders().set("X-Error-Code", "GatedRepo");
+                exchange.sendResponseHeaders(401, -1);
+            }
+            return isGated;
+        });
+        assertThat(node.send("HEAD", FILES + "main/config.json").statusCode()).isEqualTo(401);
+
+        Ran ran = node.run("pull", NAME, "--include=*.md", "--include=*.yaml", "--to", temp + "/copy");
+
+        assertThat(ran.exitCode()).as("%s", ran).isNotZero();
+        assertThat(temp.resolve("copy/recipe.yaml")).doesNotExist();
+        node.ringpull("pull", NAME, "--include=README.md", "--to", temp + "/card");
+        assertThat(temp.resolve("card/README.md")).hasContent("the largest file");
     }
 
     @Test

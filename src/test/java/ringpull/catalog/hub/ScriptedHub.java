@@ -1,7 +1,6 @@
 package ringpull.catalog.hub;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import ringpull.core.blob.Digest;
@@ -81,15 +80,20 @@ public final class ScriptedHub implements Hub {
         return real.map(Hub::commits).orElseGet(NoCommits::new);
     }
 
+    @Override
+    public Optional<CommitFiles> membersList(HubRepository repository, String commit) throws InterruptedException {
+        return real.isPresent() ? real.get().membersList(repository, commit) : Optional.empty();
+    }
+
+    @Override
+    public boolean isHeld(Digest file) {
+        return real.isPresent() && real.get().isHeld(file);
+    }
+
     private static final class NoCommits implements Commits {
         @Override
         public Optional<CommitFiles> find(HubRepository repository, String commit, Optional<String> authorization) {
             return Optional.empty();
-        }
-
-        @Override
-        public List<Known> recall(HubRepository repository, String revision) {
-            return List.of();
         }
 
         @Override

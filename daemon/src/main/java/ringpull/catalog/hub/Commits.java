@@ -1,7 +1,6 @@
 package ringpull.catalog.hub;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import ringpull.core.manifest.ContentPart;
 import ringpull.origin.hub.CommitFiles;
@@ -15,9 +14,6 @@ public interface Commits {
     /** Returns the list of a commit, if it is on this node. */
     Optional<CommitFiles> find(HubRepository repository, String commit, Optional<String> authorization)
             throws InterruptedException;
-
-    /** The public lists that this node and the other members have recorded for a revision, the latest first. */
-    List<Known> recall(HubRepository repository, String revision) throws InterruptedException;
 
     /** Returns the list that a revision last resolved to for this token. Does not block. */
     Optional<Known> granted(HubRepository repository, String revision, String authorization);

@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.util.Optional;
 import ringpull.core.blob.Digest;
 import ringpull.core.limits.Retry;
+import ringpull.origin.hub.CommitFiles;
 import ringpull.origin.hub.HubAnswer;
 import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubRepository;
 import ringpull.origin.hub.HubWrite;
 
 /** The mirror's view of a model hub. The methods block. Thread-safe. */
@@ -39,6 +41,12 @@ public interface Hub {
 
     /** The file lists of commits. */
     Commits commits();
+
+    /** Returns the public list of a commit that a member has recorded, if it arrives within a short time. */
+    Optional<CommitFiles> membersList(HubRepository repository, String commit) throws InterruptedException;
+
+    /** Whether a member has a blob. Does not block. */
+    boolean isHeld(Digest file);
 
     /** Asks for a file with a client's token, and computes its digest if the hub states none. */
     HubAnswer describe(HubPath file, String authorization) throws HubFailed, InterruptedException;

@@ -145,8 +145,8 @@ public final class HubRecords implements Commits {
         return record.isEmpty() ? Optional.empty() : read(record.get().digest());
     }
 
-    @Override
-    public List<Known> recall(HubRepository repository, String revision) throws InterruptedException {
+    /** The lists that this node and the other members have recorded for a revision, the latest first. */
+    List<Known> recall(HubRepository repository, String revision) throws InterruptedException {
         return recall(repository, revision, this::isUsable);
     }
 

@@ -111,7 +111,9 @@ final class ModelLookup {
         if (refusal.isPresent()) {
             files.replaceAll(file -> file.unknown(refusal.get()));
         } else {
-            adoptDigests(commit);
+            if (authorization.isEmpty()) {
+                adoptDigests(commit);
+            }
             Collections.copy(
                     files,
                     Tasks.results(
@@ -193,24 +195,33 @@ final class ModelLookup {
         needsToken = isRefused
                 || (response.age().isPresent() && hub.pause(sample.get()).isPositive());
         HubFailed refusal = ModelListing.unavailable(name.toString(), answer.status(), answer.headers());
+        if (!isRefused && HubScope.isCard(sample.get().text()) && !hub.isAllowed(sample.get())) {
+            // The card's files are guessed by name, so a public one does not open the others.
+            files.replaceAll(file -> new File(file.path(), file.sizeBytes(), Optional.empty()));
+        }
         return isRefused ? Optional.of(refusal) : Optional.empty();
     }
 
-    /** Takes the digests that a member has already looked up. The names and sizes stay those that the hub has listed. */
+    /**
+     * Takes the digests of files that a member has looked up and still has. Files that may belong to the model card are left out,
+     * because the hub decides about them separately.
+     */
     private void adoptDigests(String commit) throws InterruptedException {
-        if (authorization.isPresent()
-                || files.stream().filter(file -> file.digest().isEmpty()).count() <= LOOKUPS_WITHOUT_SEARCH_MAX) {
-            return;
+        if (files.stream().filter(ModelLookup::mayAdopt).count() > LOOKUPS_WITHOUT_SEARCH_MAX) {
+            hub.membersList(repository, commit)
+                    .ifPresent(list -> files.replaceAll(file -> mayAdopt(file) ? withDigestFrom(list, file) : file));
         }
-        for (Commits.Known known : hub.commits().recall(repository, commit)) {
-            files.replaceAll(file -> file.digest().isPresent() ? file : withDigestFrom(known.files(), file));
-        }
+    }
+
+    private static boolean mayAdopt(File file) {
+        return file.digest().isEmpty() && !HubScope.isCard(file.path());
     }
 
     private File withDigestFrom(CommitFiles list, File file) {
         Optional<Digest> digest = list.find(file.path())
                 .filter(entry -> entry.sizeBytes() == file.sizeBytes())
-                .flatMap(CommitFiles.Entry::digest);
+                .flatMap(CommitFiles.Entry::digest)
+                .filter(hub::isHeld);
         digest.ifPresent(known -> found.put(file.path(), known));
         return new File(file.path(), file.sizeBytes(), digest);
     }

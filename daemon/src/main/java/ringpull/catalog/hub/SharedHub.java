@@ -16,6 +16,7 @@ import ringpull.core.blob.Reason;
 import ringpull.core.limits.FoldedLog;
 import ringpull.core.limits.ResponseWatch;
 import ringpull.core.limits.Retry;
+import ringpull.core.limits.Tasks;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 import ringpull.origin.NextStep;
@@ -30,6 +31,7 @@ import ringpull.origin.hub.HubPath;
 import ringpull.origin.hub.HubQuestion;
 import ringpull.origin.hub.HubRead;
 import ringpull.origin.hub.HubReply;
+import ringpull.origin.hub.HubRepository;
 import ringpull.origin.hub.HubScope;
 import ringpull.origin.hub.HubWrite;
 
@@ -56,6 +58,7 @@ public final class SharedHub implements Hub {
     private final OutageAnswers outage;
     private final HubRecovery recovery;
     private final RecentWrites writes;
+    private final Timeouts timeouts;
 
     private volatile long outageUntilNanos = System.nanoTime();
 
@@ -78,6 +81,7 @@ public final class SharedHub implements Hub {
         this.tags = tags;
         this.records = records;
         this.isHeld = isHeld;
+        this.timeouts = timeouts;
         this.reader = new AnswerReader(homes, documents, timeouts);
         this.outage = new OutageAnswers(origin, access, records, reader);
         this.recovery = new HubRecovery(timeouts);
@@ -263,6 +267,18 @@ public final class SharedHub implements Hub {
     @Override
     public Commits commits() {
         return records;
+    }
+
+    @Override
+    public Optional<CommitFiles> membersList(HubRepository repository, String commit) throws InterruptedException {
+        return Tasks.inTime("members-list", () -> records.recall(repository, commit), _ -> {}, timeouts.nanos(Wait.HUB))
+                .flatMap(lists -> lists.stream().findFirst())
+                .map(Commits.Known::files);
+    }
+
+    @Override
+    public boolean isHeld(Digest file) {
+        return isHeld.test(file);
     }
 
     @Override
