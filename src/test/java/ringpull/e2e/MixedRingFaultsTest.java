@@ -10,7 +10,6 @@ import java.io.OutputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -18,7 +17,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.BesideOthers;
@@ -35,9 +33,6 @@ class MixedRingFaultsTest extends ClusterFixture {
     private static final List<TestBlob> LAYERS =
             IntStream.range(0, 10).mapToObj(i -> TestBlob.of(i, 3 * MIB + i)).toList();
 
-    @TempDir
-    static Path build;
-
     private static PreviousRelease lastRelease;
 
     private final HttpClient http = HttpClient.newHttpClient();
@@ -46,7 +41,7 @@ class MixedRingFaultsTest extends ClusterFixture {
 
     @BeforeAll
     static void buildRelease() throws IOException, InterruptedException {
-        lastRelease = new PreviousRelease(build);
+        lastRelease = PreviousRelease.get();
     }
 
     @AfterEach

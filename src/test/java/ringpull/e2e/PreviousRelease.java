@@ -3,11 +3,14 @@ package ringpull.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.io.MoreFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
@@ -46,19 +49,38 @@ final class PreviousRelease {
         exec "${command[@]}"
         """;
 
+    private static @Nullable PreviousRelease shared;
+
     private final String current = System.getProperty("ringpull.daemon.jar");
     private final String old;
 
-    /** Takes about a minute. In a shallow clone, which lacks the commit, it skips the test, or fails it in CI. */
-    PreviousRelease(Path folder) throws IOException, InterruptedException {
-        old = Files.createDirectories(folder).resolve("ringpull.jar").toString();
+    /** The first call compiles it, which takes minutes. In a shallow clone, which lacks the commit, it skips the test, or fails it in CI. */
+    static synchronized PreviousRelease get() throws IOException, InterruptedException {
+        if (shared == null) {
+            Path folder = Files.createTempDirectory("previous-release");
+            Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> delete(folder)));
+            shared = new PreviousRelease(folder);
+        }
+        return shared;
+    }
+
+    private static void delete(Path folder) {
+        try {
+            MoreFiles.deleteRecursively(folder);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private PreviousRelease(Path folder) throws IOException, InterruptedException {
+        old = folder.resolve("ringpull.jar").toString();
         assumeTrue(
                 "true".equals(System.getenv("CI")) || isInHistory(folder.resolve("git.log")),
                 "this clone lacks the previous release");
         String jdk = Path.of(System.getProperty("java.home"), "bin").toString();
         List<String> build =
                 List.of("bash", "-c", BUILD, "-", System.getProperty("ringpull.root"), COMMIT, jdk, current, old);
-        Programs.Outcome built = Programs.run(folder.resolve("build.log"), Cluster.CEILING.multipliedBy(2), build);
+        Programs.Outcome built = Programs.run(folder.resolve("build.log"), Cluster.CEILING.multipliedBy(8), build);
         assertThat(built.exit()).as(built.output()).isZero();
     }
 

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import ringpull.BesideOthers;
 import ringpull.cli.Ran;
 import ringpull.core.blob.Digest;
@@ -37,9 +36,6 @@ import ringpull.store.rocksdb.FilledStore;
 class PreviousReleaseTest extends ClusterFixture {
     private static final String REPOSITORY = "team/app";
 
-    @TempDir
-    static Path build;
-
     private static PreviousRelease lastRelease;
 
     private final RingSecret secret = RingSecret.create();
@@ -51,7 +47,7 @@ class PreviousReleaseTest extends ClusterFixture {
 
     @BeforeAll
     static void buildRelease() throws IOException, InterruptedException {
-        lastRelease = new PreviousRelease(build);
+        lastRelease = PreviousRelease.get();
     }
 
     @Override

@@ -20,6 +20,7 @@ import ringpull.transport.Await;
 public final class TestMount implements AutoCloseable {
     private static final long FS_IOC_SHUTDOWN = 0x8004587dL;
     private static final int WITHOUT_LOG_FLUSH = 2;
+    private static final int XFS_MAGIC = 0x58465342;
 
     private final Path mountPoint;
 
@@ -89,7 +90,7 @@ public final class TestMount implements AutoCloseable {
 
     /**
      * Mounts the file system again, from a copy of the image. An open file or another mount namespace may keep the old
-     * one, and the kernel would then mount that again, without power.
+     * one, and the kernel would then mount that again, without power. For the same reason, XFS must accept its UUID twice.
      */
     public TestMount again(Path image) throws IOException, InterruptedException {
         Mounts.detach(mountPoint);
@@ -97,7 +98,13 @@ public final class TestMount implements AutoCloseable {
         assertThat(run("cp", "--sparse=always", image.toString(), copy.toString()))
                 .isZero();
         Files.move(copy, image, StandardCopyOption.REPLACE_EXISTING);
-        return mount(mountPoint, "-o", "loop", image.toString());
+        return mount(mountPoint, "-o", isXfs(image) ? "loop,nouuid" : "loop", image.toString());
+    }
+
+    private static boolean isXfs(Path image) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "r")) {
+            return file.readInt() == XFS_MAGIC;
+        }
     }
 
     /** Like {@link #losePower} and {@link #again}, for an ext4 without a journal. It keeps what has reached the device, and needs a repair. */
