@@ -427,6 +427,23 @@ class SharedFoldersTest {
     }
 
     @Test
+    void amongSeveralNamesOnlyTheDataSetOutsideTheShareIsSkipped() throws IOException, InterruptedException {
+        Path outside = Files.createDirectory(temp.resolve("outside"));
+        for (int i = 0; i <= 1000; i++) {
+            Files.writeString(share.resolve("sample-" + i), "sample " + i);
+            Files.writeString(outside.resolve("local-" + i), "local " + i);
+        }
+
+        Ran ran = grow(1, "").getFirst().run("pull", "--to", to("data"), "file://" + outside, "file://" + share);
+
+        assertThat(ran.exitCode()).isEqualTo(ExitCode.FAILED);
+        assertThat(ran.err()).contains("is in no shared folder", "copies 1001 small files itself");
+        assertThat(temp.resolve("data").toFile().list())
+                .contains("sample-0", "sample-1000", "weights.safetensors")
+                .noneMatch(name -> name.startsWith("local-"));
+    }
+
+    @Test
     void onlyAnOpenFileOfAShareIsPulled() throws IOException, InterruptedException {
         LocalNode node = grow(1, "").getFirst();
         LocalNode without = ring.grow(1).getFirst();

@@ -46,7 +46,7 @@ final class FolderDestination implements Destination {
 
     @Override
     public void plan(ControlClient daemon, List<PullTarget> all) throws CommandFailed {
-        ShareLister.checkForCopy(daemon, without(all, ShareLister.withoutCtime(all))); // a refusal must leave no folder
+        ShareLister.checkForCopy(daemon, all); // a refusal must leave no folder
         direct = Set.copyOf(directFiles(all));
         List<PullTarget> pulled = without(all, direct);
         hasTotal = !command.json()
@@ -139,7 +139,7 @@ final class FolderDestination implements Destination {
                             + " has no reliable ctime, so it is not shared:"
                             + " this command copies its files directly. To share a bucket, name the bucket itself");
         }
-        List<PullTarget> small = ShareLister.tooSmall(without(all, unshared));
+        List<PullTarget> small = ShareLister.tooSmall(all);
         if (!small.isEmpty()) {
             command.err()
                     .println("ringpull: this command copies " + small.size()

@@ -319,11 +319,12 @@ public final class PullCommand extends ControlCommand {
             try {
                 Listing listing =
                         Listing.of(squashfs.name(typed), to.isWanted() || sha256.isWanted(), filter, lister, shares);
-                if (daemon.isPresent()
-                        && typedNames().size() > 1
-                        && (!to.isWanted()
-                                || ShareLister.withoutCtime(listing.targets()).isEmpty())) {
-                    ShareLister.checkEach(daemon.get(), listing.targets());
+                if (daemon.isPresent() && typedNames().size() > 1) {
+                    if (to.isWanted()) {
+                        ShareLister.checkForCopy(daemon.get(), listing.targets());
+                    } else {
+                        ShareLister.checkEach(daemon.get(), listing.targets());
+                    }
                 }
                 listings.add(listing);
             } catch (CommandFailed e) {

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import ringpull.api.client.CommandFailed;
 import ringpull.api.client.ControlClient;
 import ringpull.api.client.ExitCode;
@@ -130,13 +131,17 @@ public final class ShareLister {
         }
     }
 
-    /** Like {@link #checkEach}, for {@code --to}. Of the files that are {@link #tooSmall}, one in each folder shows that a share has them. */
+    /**
+     * Like {@link #checkEach}, for {@code --to}. It leaves out the files {@link #withoutCtime}. Of the files that are {@link #tooSmall},
+     * one in each folder shows that a share has them.
+     */
     public static void checkForCopy(ControlClient daemon, List<PullTarget> targets) throws CommandFailed {
         Set<PullTarget> small = Set.copyOf(tooSmall(targets));
         Set<Path> folders = new HashSet<>();
         checkEach(
                 daemon,
                 targets.stream()
+                        .filter(Predicate.not(ShareLister::lacksCtime))
                         .filter(target -> !small.contains(target)
                                 || folders.add(ListedPath.of(target)
                                         .orElseThrow()
@@ -161,16 +166,19 @@ public final class ShareLister {
 
     /** The files that {@code --to} copies itself, because the daemon refuses their file system. */
     public static List<PullTarget> withoutCtime(List<PullTarget> targets) {
-        return targets.stream()
-                .filter(target -> ListedPath.of(target)
-                        .filter(file -> file.consistency() == Consistency.NO_CTIME)
-                        .isPresent())
-                .toList();
+        return targets.stream().filter(ShareLister::lacksCtime).toList();
     }
 
-    /** The files that {@code --to} copies itself, because that is faster. */
+    private static boolean lacksCtime(PullTarget target) {
+        return ListedPath.of(target)
+                .filter(file -> file.consistency() == Consistency.NO_CTIME)
+                .isPresent();
+    }
+
+    /** The other files that {@code --to} copies itself, because that is faster. */
     public static List<PullTarget> tooSmall(List<PullTarget> targets) {
         List<PullTarget> small = targets.stream()
+                .filter(Predicate.not(ShareLister::lacksCtime))
                 .filter(target -> ListedPath.of(target)
                         .filter(file -> file.status().sizeBytes() <= SMALL_BYTES_MAX)
                         .isPresent())
