@@ -114,6 +114,26 @@ class BenchmarksTest {
         assertThat(refused.output()).contains("the cores and not the links limited this crowd");
     }
 
+    @Test
+    @NeedsPrograms("python3")
+    void aRunWhoseRoundsContradictTheirMediansIsNotPublished() throws IOException, InterruptedException {
+        String run = "rivals SPEGEL --case real --tls";
+        String result = """
+            {"rows":[{"case":"real-190","system":"ringpull","seconds":6.43,"ratio_vs_spegel":%s},
+            {"case":"real-190","system":"spegel","seconds":8.21}]}
+            """;
+
+        Programs.Outcome refused = chart(run, result.formatted("0.98"));
+
+        assertThat(refused.exit()).isOne();
+        assertThat(refused.output()).contains("have the ratio 0.98, and their medians 0.78");
+
+        Programs.Outcome published = chart(run, result.formatted("0.80"));
+
+        assertThat(published.exit()).as(published.output()).isZero();
+        assertThat(directory.resolve("bench/README.md")).content().contains(": 8.21 | 0.78 |");
+    }
+
     /** Runs a copy of {@code bench/chart}, which writes beside itself. */
     private Programs.Outcome chart(String arguments, String result) throws IOException, InterruptedException {
         return shell(

@@ -22,6 +22,11 @@ import ringpull.demo.NodeConfig;
 /**
  * Times each command with many small files that are blobs of their own: those of a model, a bucket and a share. The baseline of a
  * download is curl with 16 connections, and that of everything else is a local {@code rsync -a} of as many files.
+ *
+ * <p>The files have random bytes, and most have a few KiB. Two new daemons share the run's loopback, and the hub and the public bucket
+ * are 40 ms away. The first node downloads each source, and the second then gets it from the first. A share's small files are the
+ * exception, because each command copies them itself. curl neither verifies nor syncs single files. Each step runs once, and ends with
+ * a sync of the file system.
  */
 final class ManyFiles {
     private static final int FILE_BYTES_MAX = 100 << 10;
