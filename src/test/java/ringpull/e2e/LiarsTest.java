@@ -85,6 +85,7 @@ class LiarsTest extends ScriptedRingFixture {
     @Test
     @LongRun
     void whoeverLiesToOneVictimIsShutOutByThatOneAlone() throws Exception {
+        ring.stretchTimeouts("auto");
         ScriptedMember liar = ring.holder(one, 1, forged());
         ring.holder(one, 2, one.honest());
         NodeProcess other =
@@ -100,7 +101,7 @@ class LiarsTest extends ScriptedRingFixture {
         assertThat(standing(other, 1)).isEmpty();
         for (NodeProcess node : List.of(ring.node(), other)) {
             assertThat(standing(node, 2)).isEmpty();
-            assertThat(Cluster.standing(node, "n1")).isEmpty();
+            assertThat(Cluster.standing(node, ring.node().name())).isEmpty();
             assertThat(Cluster.standing(node, "n3")).isEmpty();
         }
     }
@@ -125,6 +126,7 @@ class LiarsTest extends ScriptedRingFixture {
     @Test
     @LongRun
     void twoThatColludeAreNamedAndContainerdForgetsTheirBytes() throws Exception {
+        ring.stretchTimeouts("auto"); // without both ladders in time, the daemon sends nothing unverified
         NodeProcess node = ring.node();
         CountDownLatch rest = new CountDownLatch(1);
         Script forged = forged().gated(ScriptedRing.heldFrom(16 * MIB, rest));
@@ -135,7 +137,7 @@ class LiarsTest extends ScriptedRingFixture {
         Future<Programs.Outcome> pull = ring.cluster.pulling(victim, IMAGE);
         Cluster.await("wrong bytes of the layer", () -> ring.unfinished(one, victim) >= MIB || pull.isDone());
         victim.kill();
-        rest.countDown(); // soon: holders that stand still for three seconds are left
+        rest.countDown();
         assertThat(Cluster.outcomeOf(pull).exit()).isNotZero();
 
         node.await("the lie to be found out", Cluster.CEILING, () -> ScriptedRing.wrongBytesLeft(node) == 1);

@@ -168,6 +168,7 @@ class PodmanRulesTest extends ClusterFixture {
     @Test
     @LongRun
     void setupReloadsCrioOrSaysThatItCouldNot() throws IOException, InterruptedException {
+        site.write("/etc/ringpull/ringpull.toml", "[mirror]\nport = 330\n");
         site.write("/run/crio/crio.sock", "");
         site.write("/run/bin/systemctl", "#!/bin/sh\ntest -e /run/works && echo \"$*\" >> /run/calls\n");
         site.run(List.of("chmod", "+x", "/run/bin/systemctl"));
