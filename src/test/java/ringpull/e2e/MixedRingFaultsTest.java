@@ -26,7 +26,7 @@ import ringpull.origin.http.HostileServer;
 import ringpull.store.TestBlob;
 
 /** A ring with a node of the last release, while the registry fails. The image has so many layers that each node is the home of some. */
-@NeedsPrograms({"docker-registry", "git"})
+@NeedsPrograms({"docker-registry", "git", "dpkg-deb"})
 @BesideOthers
 class MixedRingFaultsTest extends ClusterFixture {
     private static final String MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json";

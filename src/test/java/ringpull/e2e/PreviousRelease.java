@@ -15,46 +15,31 @@ import ringpull.demo.NodeConfig;
 import ringpull.demo.NodeProcess;
 import ringpull.demo.Programs;
 
-/**
- * The daemon of the previous release, compiled from this clone's history with its own {@code .proto} files. Its other libraries are
- * those of the current build.
- */
+/** The previous release, unpacked from the package that {@code packaging/previous-release} builds. */
 final class PreviousRelease {
-    /** The commit of 0.9.0. {@code packaging/previous-release} names it too. */
-    private static final String COMMIT = "e7fc307b";
+    private static final String IS_IN_HISTORY = "git cat-file -e \"$(packaging/previous-release --commit)\"";
+    private static final String UNPACK = "deb=$(packaging/previous-release) && dpkg-deb -x \"$deb\" \"$1\"";
 
-    private static final String BUILD = """
-        set -e
-        root=$1 commit=$2 jdk=$3 current=$4 old=$5
-        cd "$(dirname "$old")"
-        git -C "$root" archive "$commit" pom.xml proto daemon/src/main | tar -x
-        cp -r "${current%/*}/lib" "${current%/*}/native" .
-        JAVA_HOME=${jdk%/*} MAVEN_OPTS=-XX:TieredStopAtLevel=1 mvn -B -q -ntp -f proto/pom.xml process-classes
-        # The current jar's manifest names the library.
-        "$jdk/jar" -c -0 -f lib/ringpull-proto-*.jar -C proto/target/classes .
-        find daemon -name '*.java' > sources
-        "$jdk/javac" -J-XX:TieredStopAtLevel=1 -nowarn -proc:none -parameters -cp 'lib/*' -d classes @sources
-        "$jdk/jar" -x -f "$current" META-INF/MANIFEST.MF
-        version=$(grep -om 1 '<version>[0-9.]*' pom.xml)
-        sed -i "/^Implementation-Version:/s/ [0-9.]*/ ${version#*>}/" META-INF/MANIFEST.MF
-        "$jdk/jar" -c -0 -f "$old" -m META-INF/MANIFEST.MF -C classes . -C daemon/src/main/resources .
-        """;
-
-    /** Runs a command with the old jar in place of the current one, and without the current one's AOT cache. */
+    /** Replaces a command line for the current jar with one for the release's launcher, which has its own JVM flags. Other commands stay. */
     private static final String SWAP = """
-        current=$1 old=$2 command=()
-        for word in "${@:3}"; do
-          [[ $word == -XX:AOTCache=* ]] || command+=("${word/#"$current"/$old}")
+        launcher=$1
+        [[ $2 == */java ]] || exec "${@:2}"
+        while [[ $1 != -jar ]]; do
+          [[ $1 != -Djava.io.tmpdir=* ]] || export RINGPULL_JAVA_OPTS=$1
+          shift
         done
-        exec "${command[@]}"
+        exec "$launcher" "${@:3}"
         """;
 
     private static @Nullable PreviousRelease shared;
 
-    private final String current = System.getProperty("ringpull.daemon.jar");
-    private final String old;
+    private final Path folder;
+    private final String launcher;
 
-    /** The first call compiles it, which takes minutes. In a shallow clone, which lacks the commit, it skips the test, or fails it in CI. */
+    /**
+     * The first call on a machine builds the package, which takes minutes. In a shallow clone, which lacks the commit, it skips the test, or
+     * fails it in CI.
+     */
     static synchronized PreviousRelease get() throws IOException, InterruptedException {
         if (shared == null) {
             Path folder = Files.createTempDirectory("previous-release");
@@ -73,21 +58,19 @@ final class PreviousRelease {
     }
 
     private PreviousRelease(Path folder) throws IOException, InterruptedException {
-        old = folder.resolve("ringpull.jar").toString();
+        this.folder = folder;
+        launcher = folder + "/usr/lib/ringpull/ringpull";
         assumeTrue(
-                "true".equals(System.getenv("CI")) || isInHistory(folder.resolve("git.log")),
+                "true".equals(System.getenv("CI")) || inClone(IS_IN_HISTORY).exit() == 0,
                 "this clone lacks the previous release");
-        String jdk = Path.of(System.getProperty("java.home"), "bin").toString();
-        List<String> build =
-                List.of("bash", "-c", BUILD, "-", System.getProperty("ringpull.root"), COMMIT, jdk, current, old);
-        Programs.Outcome built = Programs.run(folder.resolve("build.log"), Cluster.CEILING.multipliedBy(8), build);
-        assertThat(built.exit()).as(built.output()).isZero();
+        Programs.Outcome unpacked = inClone(UNPACK);
+        assertThat(unpacked.exit()).as(unpacked.output()).isZero();
     }
 
-    /** Whether this clone has the release's commit. */
-    private static boolean isInHistory(Path output) throws IOException, InterruptedException {
-        List<String> find = List.of("git", "-C", System.getProperty("ringpull.root"), "cat-file", "-e", COMMIT);
-        return Programs.run(output, Cluster.CEILING, find).exit() == 0;
+    private Programs.Outcome inClone(String script) throws IOException, InterruptedException {
+        List<String> command =
+                List.of("env", "-C", System.getProperty("ringpull.root"), "bash", "-c", script, "-", folder.toString());
+        return Programs.run(folder.resolve("script.log"), Cluster.CEILING.multipliedBy(15), command);
     }
 
     /** Runs the release's own command, which must succeed. */
@@ -98,15 +81,14 @@ final class PreviousRelease {
 
     /** Like {@link #ringpull}, for a command that may fail. */
     Programs.Outcome run(NodeProcess node, String... arguments) throws IOException, InterruptedException {
-        List<String> words = new ArrayList<>(List.of(arguments));
-        words.addAll(List.of("--socket", node.socket().toString()));
-        List<String> command = new ArrayList<>(List.of("bash", "-c", SWAP, "-", current, old));
-        command.addAll(NodeProcess.command(words));
+        List<String> command = new ArrayList<>(List.of(launcher));
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("--socket", node.socket().toString()));
         return Programs.run(node.config().directory().resolve("command.out"), Cluster.CEILING, command);
     }
 
     NodeProcess start(Cluster cluster, NodeConfig config) throws IOException, InterruptedException {
-        NodeProcess node = NodeProcess.start(config, List.of("bash", "-c", SWAP, "-", current, old), List.of());
+        NodeProcess node = NodeProcess.start(config, List.of("bash", "-c", SWAP, "-", launcher), List.of());
         cluster.atEnd(node::close);
         return node;
     }

@@ -31,7 +31,7 @@ import ringpull.store.TestBlob;
 import ringpull.store.rocksdb.FilledStore;
 
 /** Updates and mixed rings with the last release. */
-@NeedsPrograms({"docker-registry", "git", "curl"})
+@NeedsPrograms({"docker-registry", "git", "dpkg-deb", "curl"})
 @BesideOthers
 class PreviousReleaseTest extends ClusterFixture {
     private static final String REPOSITORY = "team/app";
