@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import ringpull.core.blob.Digest;
 import ringpull.core.config.Config;
@@ -46,7 +46,7 @@ final class BlobRing implements AutoCloseable {
     /** A blob that the registry has. */
     byte[] blob(long seed, int size) {
         byte[] bytes = new byte[size];
-        new Random(seed).nextBytes(bytes);
+        new SplittableRandom(seed).nextBytes(bytes);
         registry.add(bytes);
         return bytes;
     }

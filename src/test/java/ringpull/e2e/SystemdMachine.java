@@ -8,9 +8,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import ringpull.demo.NodeProcess;
 
 /**
  * A systemd of its own, as process 1 of a PID, mount and cgroup namespace, that knows the units that ship and hardly
@@ -56,7 +58,7 @@ final class SystemdMachine implements AutoCloseable {
         """;
 
     /**
-     * Arguments: the directory, the jars' and the classes' roots, and whether it has devices of its own. What the sandbox hides is
+     * Arguments: the directory, the folder of the jar, and whether it has devices of its own. What the sandbox hides is
      * seen under /mnt. With devices of its own, modprobe is the test's: this kernel's modules are not the machine's.
      */
     private static final String BOOT = """
@@ -65,16 +67,15 @@ final class SystemdMachine implements AutoCloseable {
         mount -t tmpfs -o mode=755 tmpfs /run
         mount -t tmpfs -o mode=755 tmpfs /var/lib
         mount -t tmpfs -o mode=755 tmpfs /mnt
-        mkdir /mnt/etc /mnt/jars /mnt/classes
+        mkdir /mnt/etc /mnt/build
         mount --bind "$1/etc" /mnt/etc
-        mount --bind "$2" /mnt/jars
-        mount --bind "$3" /mnt/classes
+        mount --bind "$2" /mnt/build
         mount --bind "$1/passwd" /etc/passwd
         mount --bind "$1/group" /etc/group
         cp -r "$1/units" /run/units
         cp "$1/ringpull" /mnt/ringpull
         systemd-tmpfiles --create --prefix=/run --prefix=/var/lib "$1/tmpfiles.conf"
-        if [ "$4" = own ]; then
+        if [ "$3" = own ]; then
           [ ! -e /sbin/modprobe ] || mount --bind "$1/modprobe" "$(readlink -f /sbin/modprobe)"
           mkdir /mnt/dev
           mount -t tmpfs -o mode=755 tmpfs /mnt/dev
@@ -117,7 +118,8 @@ final class SystemdMachine implements AutoCloseable {
     }
 
     private static SystemdMachine boot(Path directory, String unit, String settings, String devices) throws Exception {
-        ClassPath classPath = ClassPath.ofThisProcess(directory.resolve("jars"));
+        Path build = Objects.requireNonNull(
+                Path.of(System.getProperty("ringpull.daemon.jar")).getParent());
         Path units = Files.createDirectories(directory.resolve("units"));
         for (String target : TARGETS) {
             Files.writeString(units.resolve(target + ".target"), "[Unit]\nDefaultDependencies=no\n");
@@ -137,7 +139,8 @@ final class SystemdMachine implements AutoCloseable {
                 units.resolve(MODPROBE.getFileName()),
                 Files.readString(MODPROBE).replace("ConditionCapability=CAP_SYS_MODULE\n", ""));
         program(directory.resolve("modprobe"), "");
-        program(directory.resolve("ringpull"), "exec " + classPath.java() + " ringpull.Main \"$@\"");
+        String java = String.join(" ", NodeProcess.command(List.of())).replace(build + "/", "/mnt/build/");
+        program(directory.resolve("ringpull"), "exec " + java + " \"$@\"");
         Files.copy(SHIPPED.resolve("ringpull.tmpfiles.conf"), directory.resolve("tmpfiles.conf"));
         Files.writeString(
                 Files.createDirectory(units.resolve(unit + ".d")).resolve("test.conf"), "[Service]\n" + settings);
@@ -148,7 +151,7 @@ final class SystemdMachine implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of("bash", "-c", ENTER, "enter", group));
         command.addAll(List.of("unshare", "--pid", "--mount", "--fork", "--mount-proc", "--cgroup", "--ipc", "--uts"));
         command.addAll(List.of("--kill-child", "bash", "-c", BOOT, "boot", directory.toString()));
-        command.addAll(List.of(classPath.jars.toString(), classPath.classes.toString(), devices));
+        command.addAll(List.of(build.toString(), devices));
         Process unshare = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("systemd.log").toFile())
@@ -253,48 +256,6 @@ final class SystemdMachine implements AutoCloseable {
         leave.onExit().join();
         if (leave.exitValue() != 0) {
             throw new IOException("the control groups " + group + " stay behind");
-        }
-    }
-
-    /** The classes and jars of this process, where the daemon's user can see them. */
-    private record ClassPath(Path jars, Path classes, List<String> entries) {
-        /** @param jars where copies go: the originals may lie below a home that is closed to others */
-        static ClassPath ofThisProcess(Path jars) throws IOException {
-            List<Path> originals = Stream.of(
-                            System.getProperty("java.class.path").split(":"))
-                    .map(entry -> Path.of(entry).toAbsolutePath().normalize())
-                    .filter(Files::exists)
-                    .toList();
-            Path classes = root(originals.stream().filter(Files::isDirectory).toList());
-            Files.createDirectories(jars);
-            List<String> entries = new ArrayList<>();
-            for (Path original : originals) {
-                if (Files.isDirectory(original)) {
-                    entries.add("/mnt/classes/" + classes.relativize(original));
-                } else {
-                    String name = entries.size() + "-" + original.getFileName();
-                    Files.copy(original, jars.resolve(name));
-                    entries.add("/mnt/jars/" + name);
-                }
-            }
-            return new ClassPath(jars, classes, entries);
-        }
-
-        private static Path root(List<Path> paths) {
-            Path first = paths.getFirst();
-            for (int names = first.getNameCount() - 1; names > 0; names--) {
-                Path root = Path.of("/").resolve(first.subpath(0, names));
-                if (paths.stream().allMatch(path -> path.startsWith(root))) {
-                    return root;
-                }
-            }
-            return Path.of("/");
-        }
-
-        String java() {
-            return Path.of(System.getProperty("java.home"), "bin", "java")
-                    + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m --enable-native-access=ALL-UNNAMED"
-                    + " --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -cp " + String.join(":", entries);
         }
     }
 }

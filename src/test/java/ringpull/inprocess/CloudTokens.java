@@ -36,13 +36,19 @@ final class CloudTokens implements HostileServer.Handler {
     /** Only the tokens that Pods have got in this generation are accepted. */
     final AtomicInteger generation = new AtomicInteger();
 
-    private final KeyPair key;
+    /** Shared, because generating an RSA key takes longer than most tests. */
+    private static final KeyPair KEY = newKey();
+
     private final long nowSeconds = Instant.now().getEpochSecond();
 
-    CloudTokens() throws GeneralSecurityException {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-        generator.initialize(2048);
-        key = generator.generateKeyPair();
+    private static KeyPair newKey() {
+        try {
+            KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+            generator.initialize(2048);
+            return generator.generateKeyPair();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private static String base64(byte[] bytes) {
@@ -55,7 +61,7 @@ final class CloudTokens implements HostileServer.Handler {
         String signed = base64(json("{'alg': 'RS256', 'kid': 'k'}")) + "." + base64(json(claims));
         try {
             Signature signer = Signature.getInstance("SHA256withRSA");
-            signer.initSign(key.getPrivate());
+            signer.initSign(KEY.getPrivate());
             signer.update(signed.getBytes(UTF_8));
             return signed + "." + base64(signer.sign());
         } catch (GeneralSecurityException e) {
@@ -94,7 +100,7 @@ final class CloudTokens implements HostileServer.Handler {
                         .formatted(
                                 GOOGLE_ACCOUNT,
                                 Base64.getEncoder()
-                                        .encodeToString(key.getPrivate().getEncoded())));
+                                        .encodeToString(KEY.getPrivate().getEncoded())));
     }
 
     @Override
@@ -117,7 +123,7 @@ final class CloudTokens implements HostileServer.Handler {
                 Optional.of("{'issuer': 'https://cluster.test', 'jwks_uri': 'http://" + host + "/keys'}");
             case "/keys" ->
                 Optional.of("{'keys': [{'kty': 'RSA', 'alg': 'RS256', 'kid': 'k', 'e': 'AQAB', 'n': '"
-                        + base64(((RSAPublicKey) key.getPublic()).getModulus().toByteArray()) + "'}]}");
+                        + base64(((RSAPublicKey) KEY.getPublic()).getModulus().toByteArray()) + "'}]}");
             case "/computeMetadata/v1/instance/service-accounts/default/token" ->
                 oauth("Google".equals(request.headers().get("metadata-flavor")), this::forGoogle);
             case "oauth2.googleapis.com/token" ->

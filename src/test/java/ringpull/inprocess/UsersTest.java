@@ -264,7 +264,9 @@ class UsersTest extends HubRingFixture {
     @Test
     void aUrlIsListedOnlyForAdministratorsAndCountsAgainstTheShare() throws Exception {
         // holders tries an unknown URL as an image, and the web server never answers the TLS handshake.
-        ring.useTimeouts(Timeouts.STRETCHED.with(Wait.REGISTRY_SILENCE, Duration.ofSeconds(8)));
+        ring.useTimeouts(Timeouts.STRETCHED
+                .withStandard(Wait.ORIGIN_CONNECT)
+                .with(Wait.REGISTRY_SILENCE, Duration.ofSeconds(8)));
         try (WebServer web = new WebServer();
                 WebServer unlisted = new WebServer()) {
             start("64 MiB", "5 MiB", "[[registry]]\nname = '" + web.host() + "'");

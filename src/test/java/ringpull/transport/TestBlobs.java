@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import ringpull.core.blob.BlobFile;
 import ringpull.core.blob.Digest;
@@ -25,7 +25,7 @@ public final class TestBlobs implements ChunkSource {
     /** Writes a blob of this size and returns its bytes. */
     public byte[] add(int size, long seed) throws IOException {
         byte[] bytes = new byte[size];
-        new Random(seed).nextBytes(bytes);
+        new SplittableRandom(seed).nextBytes(bytes);
         Files.write(file(Digest.of(bytes)), bytes);
         return bytes;
     }

@@ -2,7 +2,7 @@ package ringpull.api.mirror;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Random;
+import java.util.SplittableRandom;
 import ringpull.core.blob.Digest;
 
 /** Bytes of a blob, and their digest. */
@@ -24,7 +24,7 @@ public final class Content {
 
     public static Content random(long seed, int size) {
         byte[] bytes = new byte[size];
-        new Random(seed).nextBytes(bytes);
+        new SplittableRandom(seed).nextBytes(bytes);
         return of(bytes);
     }
 
