@@ -48,10 +48,10 @@ cluster_and_packages() {
 # These use the CPU time that the other stages leave while they wait.
 static_checks() {
   [[ $listing == yes ]] || renice -n 10 $BASHPID > /dev/null
-  # A file's format depends on no other file, and .ci/long has checked all files of the previous release.
-  stage lint maven --lint -Dformat.since="$(packaging/previous-release --commit)"
   stage chart packaging/test-chart
   stage shellcheck .ci/shellcheck
+  # A file's format depends on no other file, and .ci/long has checked all files of the previous release.
+  stage lint maven --lint -Dformat.since="$(packaging/previous-release --commit)"
 }
 
 # Runs tests. The benchmarks have none, and the stage "build" has compiled them.
@@ -186,7 +186,6 @@ packaging_tools() {
   packaging/kubernetes-validate
   packaging/test-cluster prepare
   if selected modern-node; then packaging/test-node prepare; fi
-  if selected packages; then packaging/previous-release; fi
 }
 
 # Runs a command in the background, with the CPU time that the tests leave.

@@ -271,24 +271,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- The daemons of all running tests share the carrier threads, and disk and native calls pin them.
-               They also share the heap. Its size is fixed, because each of them starts a full collection when it grows: see IdleHeap. -->
-          <argLine>--enable-native-access=ALL-UNNAMED -da:org.tomlj...
-            -Xms${tests.heap} -Xmx${tests.heap} -XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy
-            -Djdk.virtualThreadScheduler.parallelism=16
-            -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput ${tests.compilers}
-            "-Djava.library.path=${project.build.directory}/native/${os.arch}"
-            --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
-            --add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
-            --add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED
-            --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argLine>
+          <argLine>${tests.jvm} ${tests.compilers}</argLine>
           <systemPropertyVariables>
             <ringpull.root>${project.basedir}/..</ringpull.root>
             <ringpull.test.logs>${project.build.directory}/test-logs</ringpull.test.logs>
@@ -325,6 +308,24 @@
     <tests.classes>same_thread</tests.classes>
     <tests.threads>2</tests.threads>
     <tests.heap>2g</tests.heap>
+    <!-- The daemons of all running tests share the carrier threads, and disk and native calls pin them.
+         They also share the heap. Its size is fixed, because each of them starts a full collection when it grows: see IdleHeap. -->
+    <tests.jvm>--enable-native-access=ALL-UNNAMED -da:org.tomlj...
+      -Xms${tests.heap} -Xmx${tests.heap} -XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy -XX:+UseTransparentHugePages
+      -Djdk.virtualThreadScheduler.parallelism=16
+      -XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput
+      "-Djava.library.path=${project.build.directory}/native/${os.arch}"
+      --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
+      --add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED
+      --add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED
+      --add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED
+      --add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED
+      --add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED
+      --add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED
+      --add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED
+      --add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED
+      --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED
+      --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</tests.jvm>
     <tests.compilers>"-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"</tests.compilers>
   </properties>
   <profiles>
@@ -341,10 +342,27 @@
       <id>slow</id>
       <activation><property><name>tier</name><value>slow</value></property></activation>
       <properties>
-        <tests.tags>slow &amp; !e2e &amp; !guest &amp; !long</tests.tags>
+        <tests.tags>slow &amp; !simulation &amp; !e2e &amp; !guest &amp; !long</tests.tags>
         <tests.classes>concurrent</tests.classes>
         <tests.threads>4</tests.threads>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>simulations</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <argLine>${tests.jvm}</argLine>
+                  <groups>simulation &amp; !long</groups>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>e2e</id>

@@ -37,7 +37,7 @@ class TiersTest {
     @Test
     void fastAndSlowTestsStartNoDaemonAndNoExtraProgram() {
         assertThat(TESTS.stream()
-                        .filter(test -> Set.of("slow").containsAll(test.tags()))
+                        .filter(test -> Set.of("slow", "simulation").containsAll(test.tags()))
                         .flatMap(TiersTest::forbiddenCalls))
                 .as("these tests need @EndToEnd, @NeedsRoot or @NeedsPrograms")
                 .isEmpty();

@@ -7,14 +7,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import ringpull.Slow;
+import ringpull.Simulation;
 
 /**
  * The ring that ships, with a plan of faults for each seed. {@code RINGPULL_TEST_SCALE} multiplies the seeds,
  * {@code -Dringpull.seed=17} runs that one alone.
  */
 @Execution(ExecutionMode.CONCURRENT)
-@Slow
+@Simulation
 class RingPropertiesTest {
     private static final int SEEDS = 20;
 

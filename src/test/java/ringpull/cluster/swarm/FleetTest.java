@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.Slow;
+import ringpull.Simulation;
 import ringpull.cluster.swarm.sim.Fleet;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.Shape;
@@ -14,7 +14,7 @@ import ringpull.cluster.swarm.sim.SimulatedNode;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 
 /** Whole jobs on fast and slow links, in zones, and with slow nodes, in virtual time. */
-@Slow
+@Simulation
 class FleetTest {
     private static final long MIB = 1 << 20;
 

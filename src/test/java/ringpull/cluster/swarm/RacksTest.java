@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.Slow;
+import ringpull.Simulation;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 import ringpull.core.limits.Timeouts;
 import ringpull.core.limits.Wait;
 
 /** Swarms in virtual time whose racks are joined by unlimited links. */
-@Slow
+@Simulation
 class RacksTest {
     private static final long MIB = 1 << 20;
 

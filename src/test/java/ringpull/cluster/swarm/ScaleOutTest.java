@@ -6,13 +6,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.Slow;
+import ringpull.Simulation;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SimulatedNode;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 
 /** Swarms in virtual time, of a blob that some nodes already have. */
-@Slow
+@Simulation
 class ScaleOutTest {
     private static final long MIB = 1 << 20;
     private static final long LINK = 50_000_000;

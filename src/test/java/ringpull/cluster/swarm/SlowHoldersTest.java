@@ -6,13 +6,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.Slow;
+import ringpull.Simulation;
 import ringpull.cluster.swarm.sim.Fleet;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 
 /** The first holder sends 2.5 MB/s and would need 100 s. The origin and all other nodes are fifty times faster. */
-@Slow
+@Simulation
 class SlowHoldersTest {
     private static final long BYTES = 250_000_000;
 

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import ringpull.Slow;
+import ringpull.Simulation;
 import ringpull.cluster.ring.MemberId;
 import ringpull.cluster.swarm.PullMessage.Report;
 import ringpull.cluster.swarm.SwarmEvent.Outcome;
@@ -29,7 +29,7 @@ import ringpull.core.blob.OriginPause;
  * pulls one blob, and is the home of another; with racks it is its rack's home of the first, too.
  */
 @Execution(ExecutionMode.CONCURRENT)
-@Slow
+@Simulation
 class StrangeMessagesTest {
     private static final double SCALE = Double.parseDouble(System.getenv().getOrDefault("RINGPULL_TEST_SCALE", "1.0"));
     private static final int STEPS = 200;

@@ -13,14 +13,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import ringpull.LongRun;
-import ringpull.Slow;
+import ringpull.Simulation;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SimulatedNode;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 
 /** Whole swarms of the shipping classes in virtual time, well and ill. Each failure names its seed. */
 @Execution(ExecutionMode.CONCURRENT)
-@Slow
+@Simulation
 class SwarmTest {
     private static final long MIB = 1 << 20;
     private static final double LIMIT = 120;

@@ -8,11 +8,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import ringpull.Simulation;
 import ringpull.cluster.swarm.sim.Scenario;
 import ringpull.cluster.swarm.sim.SimulatedNode;
 import ringpull.cluster.swarm.sim.SwarmSimulation;
 
 /** Simulated swarms whose origin fails, or answers late. */
+@Simulation
 class TroubledOriginTest {
     private static final long MIB = 1 << 20;
     private static final int BLOBS = 4;

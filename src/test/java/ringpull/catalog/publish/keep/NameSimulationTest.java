@@ -14,7 +14,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import ringpull.Slow;
+import ringpull.Simulation;
 import ringpull.catalog.publish.keep.NameWorld.Answer;
 import ringpull.catalog.publish.record.Witnesses;
 import ringpull.core.blob.Digest;
@@ -22,7 +22,7 @@ import ringpull.core.text.Problem;
 import ringpull.core.text.ProblemType;
 
 /** The rules of published names in simulated rings. {@code -Dringpull.seed} repeats one history. */
-@Slow
+@Simulation
 class NameSimulationTest {
     private interface Scenario {
         void run(NameWorld world) throws InterruptedException;
