@@ -27,10 +27,11 @@ class NfsInGuestTest {
         modprobe -a nfsd nfsv3 nfsv4
         mkdir -p /run/t/{export,share,out} /run/rpcbind
         cd /run/t
+        trap 'echo "failed: $BASH_COMMAND"' ERR
         trap 'tail -n 20 error n?/log || true' EXIT
         chmod 1777 out
         mount -t tmpfs -o mode=755 tmpfs export
-        head -c 9M /dev/urandom > export/weights
+        head -c 32M /dev/urandom > export/weights
         chown 1001 export/weights
         chmod 600 export/weights
         mount -t nfsd nfsd /proc/fs/nfsd
@@ -71,7 +72,8 @@ class NfsInGuestTest {
         start 2 'vers=3,nolock 127.0.0.1:/run/t/export' '1 GiB'
         # Frequent requests for metrics would take most of an emulated CPU.
         until test -e n1/r.sock.share -a -e n2/r.sock.share && members 1 && members 2; do
-          kill -0 $(cat n?/pid)
+          kill -0 $(< n1/pid)
+          kill -0 $(< n2/pid)
           sleep 3
         done
 
@@ -85,11 +87,13 @@ class NfsInGuestTest {
         kill -STOP $(< n1/pid)
         rpc.nfsd 0
         kill -CONT $(< n1/pid)
-        test $(received) -lt 9437184
+        test $(received) -lt 33554432
+        sed -i 's/1 MiB/1 GiB/' n1/ringpull.toml
+        kill -HUP $(< n1/pid)
         rpc.nfsd --grace-time 10 --lease-time 10 2
         wait $!
         cat json
-        grep -q '"bytes_from_origin":9437184' json
+        grep -q '"bytes_from_origin":33554432' json
         refused 1 0 root
         refused 2 1002 other
         pull 2 1001 second | tee json
@@ -98,7 +102,7 @@ class NfsInGuestTest {
         cmp export/weights out/second/weights
 
         touch -r export/weights before
-        head -c 9M /dev/urandom | dd of=export/weights conv=notrunc status=none
+        head -c 32M /dev/urandom | dd of=export/weights conv=notrunc status=none
         touch -r before export/weights
         pull 2 1001 third
         cmp export/weights out/third/weights
