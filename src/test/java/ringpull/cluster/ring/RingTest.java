@@ -74,6 +74,22 @@ class RingTest {
     }
 
     @Test
+    void aSilentSeedStaysAProblemWhileItIsTriedAgain() {
+        RingSimulation simulation = new RingSimulation(1);
+        SimNode first = simulation.node("ring", "seed-1");
+        SimNode seed = simulation.node("ring", "seed-1");
+        seed.start();
+        seed.pause();
+        first.start();
+        simulation.runUntil(
+                "the seed is a problem", 30, () -> !first.problemOf(first).isEmpty());
+        for (int step = 0; step < 600; step++) {
+            simulation.run(0.1);
+            assertThat(first.problemOf(first)).contains("alone in the ring");
+        }
+    }
+
+    @Test
     void theDeadAreFoundOutAndNoHoldersAnyMore() {
         eachSeed(5, seed -> {
             RingSimulation simulation = converged(seed, 12);

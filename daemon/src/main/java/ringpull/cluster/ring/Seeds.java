@@ -142,7 +142,12 @@ final class Seeds {
     void resolved(RingEvent.Resolved event) {
         for (Seed seed : seeds) {
             if (seed.name.equals(event.seed()) && seed.openCalls == 0) {
-                seed.problem = event.problem().isEmpty() ? "" : "does not answer: " + event.problem();
+                // If there are addresses, the previous problem remains until their calls have ended.
+                if (!event.problem().isEmpty()) {
+                    seed.problem = "does not answer: " + event.problem();
+                } else if (event.addresses().isEmpty()) {
+                    seed.problem = "";
+                }
                 if (seed.isBalancer && !event.addresses().isEmpty()) {
                     askBalancer(seed, event.addresses());
                 } else {
