@@ -48,6 +48,9 @@ final class History {
     /** The pins that were made by a name without a version, and so must keep that name. */
     private final Set<List<String>> pinnedByName = new HashSet<>();
 
+    /** The node and the digest of each file whose publication failed. Such a file stays in the cache, and no name lists it. */
+    private final Set<List<String>> unpublished = new HashSet<>();
+
     private List<Row> before = List.of();
     private Predicate<Row> mayChange = _ -> false;
 
@@ -312,6 +315,10 @@ final class History {
         }
         if (succeeded(ran, false)) {
             site.record(name, ran.json().path("root").asText(), files);
+        } else if (publishes) {
+            files.values()
+                    .forEach(file ->
+                            unpublished.add(List.of(node.name(), file.digest().toString())));
         }
         // If only the copy has failed, the files are listed.
         site.rows().forEach(row -> site.files.putIfAbsent(row.version(), files));
@@ -535,6 +542,8 @@ final class History {
             assertThat(node.metric("ringpull_store_pinned_bytes", Map.of())).isZero();
             assertThat(NamesTest.ls(node, "--unnamed"))
                     .as("files that %s keeps without a name", node)
+                    .filteredOn(blob -> !unpublished.contains(
+                            List.of(node.name(), blob.path("name").asText())))
                     .noneMatch(blob -> blob.path("size_bytes").asInt() == HistorySite.FILE_BYTES);
         }
     }
