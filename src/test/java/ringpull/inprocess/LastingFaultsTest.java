@@ -65,11 +65,9 @@ class LastingFaultsTest {
 
         /** A command lists a bucket itself, with the timeouts of production. */
         boolean appliesTo(SpoiledSource source) {
-            boolean isBucket =
-                    source != SpoiledSource.REGISTRY && source != SpoiledSource.HUB && source != SpoiledSource.URL;
             return switch (this) {
-                case ALL_503, ALL_429 -> !isBucket;
-                case LOGIN -> isBucket || source == SpoiledSource.REGISTRY;
+                case ALL_503, ALL_429 -> !source.isBucket();
+                case LOGIN -> source.isBucket() || source == SpoiledSource.REGISTRY;
                 default -> true;
             };
         }
@@ -119,6 +117,7 @@ class LastingFaultsTest {
         "HUB, PASSING_503, 3",
         "URL, ALL_429, 3",
         "S3, PASSING_503, 3",
+        "S3, CONTENT_403, 3",
         "GOOGLE, PASSING_503, 3"
     })
     void sample(SpoiledSource source, Fault fault, int nodes) throws Exception {
@@ -225,10 +224,14 @@ class LastingFaultsTest {
         return repeated
                 + switch (fault) {
                     case LOGIN -> 2 * nodes;
-                    case CONTENT_403 -> (isUrl ? 4 : 3) * files * nodes;
+                    // Each command first asks for the version of one of a bucket's objects.
+                    case CONTENT_403 -> (isUrl ? 4 : 3) * files * nodes + (source.isBucket() ? nodes : 0);
                     // Each command lists a bucket itself, and sends up to five requests of its own in that time.
+                    // Each node may ask a registry once more after ORIGIN_FAULT_BRIEF.
                     case PASSING_OUTAGE ->
-                        firstAttempts + probes + (isUrl && source != SpoiledSource.URL ? 5 * nodes : 0);
+                        firstAttempts
+                                + probes
+                                + (source.isBucket() ? 5 * nodes : source == SpoiledSource.REGISTRY ? nodes : 0);
                     case SLOW -> 2 * firstAttempts + 2 * nodes;
                     case CONTENT_500 -> 2 * firstAttempts + probes;
                     default -> firstAttempts + probes;

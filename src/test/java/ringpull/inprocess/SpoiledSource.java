@@ -197,6 +197,10 @@ enum SpoiledSource {
         return this == REGISTRY || this == HUB;
     }
 
+    boolean isBucket() {
+        return this == S3 || this == GOOGLE || this == AZURE;
+    }
+
     private static Map<String, byte[]> files(byte[] weights, int version) {
         return new TreeMap<>(
                 Map.of(WEIGHTS, weights, "config.json", ("{\"version\": " + version + "}").getBytes(UTF_8)));

@@ -55,8 +55,9 @@ final class ObjectBatches {
             try {
                 ResolveRequest request =
                         describe(sample).clearDigest().setWantsUrlVersion(true).build();
-                listsSentVersions =
-                        daemon.resolve(request, _ -> {}).getUrlVersion().equals(object.listedVersion());
+                listsSentVersions = daemon.resolve(request, sample.renewing(daemon, _ -> {}))
+                        .getUrlVersion()
+                        .equals(object.listedVersion());
             } catch (CommandFailed e) {
                 listsSentVersions = false;
             }

@@ -192,7 +192,8 @@ public record PullTarget(String name, Reference reference, String file, Optional
         return daemon.fetch(request, renewing(daemon, listener));
     }
 
-    private Consumer<ImagePullEvent> renewing(ControlClient daemon, Consumer<ImagePullEvent> listener) {
+    /** Every call about a listed file needs this listener, because the daemon waits for an answer if the link is refused. */
+    Consumer<ImagePullEvent> renewing(ControlClient daemon, Consumer<ImagePullEvent> listener) {
         return listener.andThen(event -> {
             if (event.hasExpired()) {
                 FileLink link = listed.flatMap(ListedFile::renewedLink).orElse(new FileLink(""));
