@@ -112,6 +112,25 @@ class NameRecordsTest {
     }
 
     @Test
+    void theCopiesOfAVersionWithoutANumberAreCountedAgainUpToThoseOfTheName() {
+        NameRecord record = NameRecord.unknown(NAME)
+                .with(new NameVersion(root(1), 1, "", "", 0, false, List.of(), State.KEPT), List.of());
+
+        assertThat(copiesAfterCounts(record, 1)).isEqualTo(1);
+        assertThat(copiesAfterCounts(record, 1, 2)).isEqualTo(2);
+        assertThat(copiesAfterCounts(record, 1, 4)).isEqualTo(2);
+        assertThat(copiesAfterCounts(record, 3, 1, 4)).isEqualTo(3);
+    }
+
+    private static int copiesAfterCounts(NameRecord record, int... counts) {
+        NameRecord counted = record;
+        for (int count : counts) {
+            counted = counted.withFoundCopies(_ -> count);
+        }
+        return counted.versions().getFirst().copies();
+    }
+
+    @Test
     void aRemovalAlsoCoversOlderVersionsThatArriveLaterButNotTheNextOne() {
         NameRecord hidden = publish(NameRecord.unknown(NAME), 1, RIGHT);
         NameRecord removed =

@@ -24,7 +24,7 @@ public final class Retention {
                 : Math.min(1, version.copies());
     }
 
-    /** A version that 0.9.0 has published keeps the copies that it has now, and the current one gets at least the name's number. */
+    /** A version that 0.9.0 has published keeps the copies that it has, and the current one gets at least the name's number. */
     static void countInherited(NameSite site, Inquiry census) throws IOException, InterruptedException {
         NameRecord record = census.record();
         NameRecord counted = record.withFoundCopies(version -> {

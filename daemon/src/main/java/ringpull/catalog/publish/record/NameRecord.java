@@ -185,12 +185,21 @@ public record NameRecord(
         return number == keptVersions() ? this : withKeep(new Setting(Setting.FOUND, number));
     }
 
-    /** Sets the copies of the versions that have no number yet. */
+    /** Sets the copies of the versions that were published without a number. */
     public NameRecord withFoundCopies(ToIntFunction<NameVersion> found) {
         List<NameVersion> counted = versions.stream()
-                .map(version -> version.copies() == 0 ? version.withCopies(found.applyAsInt(version)) : version)
+                .map(version -> version.isPromised() ? version : recounted(version, found.applyAsInt(version)))
                 .toList();
         return new NameRecord(name, counted, deltas, copies, keep, removedUpTo, witnesses);
+    }
+
+    /**
+     * The first count can miss a holder that is restarting. A later one may include replaced copies, so it raises the number only up
+     * to the name's.
+     */
+    private NameVersion recounted(NameVersion version, int found) {
+        return version.withCopies(
+                version.copies() == 0 ? found : Math.max(version.copies(), Math.min(found, wantedCopies())));
     }
 
     /** Moves the selected versions forward to a state. */
