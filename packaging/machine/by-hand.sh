@@ -19,6 +19,7 @@ install -m 0644 -D $built/systemd/ringpull.tmpfiles.conf /usr/lib/tmpfiles.d/rin
 systemd-sysusers ringpull.conf
 systemd-tmpfiles --create ringpull.conf
 install -m 0640 -o root -g ringpull $built/systemd/ringpull.toml /etc/ringpull/
+sed -i 's/^#port = 7745/port = 7745/' /etc/ringpull/ringpull.toml # the current jar's setup refuses the default port
 systemctl daemon-reload
 systemctl enable ringpull
 bash /shared/configure.sh
