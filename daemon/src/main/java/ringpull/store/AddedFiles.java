@@ -2,7 +2,6 @@ package ringpull.store;
 
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.security.SecureRandom;
@@ -28,7 +27,6 @@ final class AddedFiles {
     private static final int STEP_BYTES = 1 << 20;
 
     private static final Duration DOWNLOAD_WAIT = Duration.ofSeconds(30);
-    private static final Duration DOWNLOAD_POLL = Duration.ofMillis(20);
 
     private static final int ADOPTED_MAX = 1_024;
 
@@ -89,25 +87,12 @@ final class AddedFiles {
         PartialFile standIn = partials.open(Digest.ofBytes(name), sizeBytes);
         try {
             VerifiedBlob verification = filling.fill(standIn);
-            awaitDownload(verification.digest());
+            // A file cannot replace a running download, such as the copy of another node's publication.
+            partials.awaitDownload(verification.digest(), DOWNLOAD_WAIT);
             return keep(standIn, verification, owner, types);
         } finally {
             standIn.end();
             partials.drop(standIn);
-        }
-    }
-
-    /** A file cannot replace a running download, such as the copy of another node's publication that has the same file. */
-    private void awaitDownload(Digest digest) throws InterruptedIOException {
-        long deadlineNanos = System.nanoTime() + DOWNLOAD_WAIT.toNanos();
-        try {
-            while (partials.find(digest).filter(file -> !file.isIdle()).isPresent()
-                    && System.nanoTime() - deadlineNanos < 0) {
-                Thread.sleep(DOWNLOAD_POLL);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while this node was downloading the same content");
         }
     }
 

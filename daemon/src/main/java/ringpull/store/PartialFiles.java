@@ -1,7 +1,9 @@
 package ringpull.store;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.BitSet;
 import java.util.Collection;
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import ringpull.core.blob.Digest;
@@ -183,6 +186,22 @@ final class PartialFiles {
             if (mine.isPresent()) {
                 mine.get().succeed(standIn);
                 new ArrivingBlob(mine.get(), this, disk).complete(verified, mediaType, "");
+            }
+        }
+    }
+
+    /** Returns when the blob is not being received, or after the timeout. */
+    void awaitDownload(Digest digest, Duration timeout) throws InterruptedIOException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        synchronized (lock) {
+            try {
+                while (find(digest).filter(file -> !file.isIdle()).isPresent()
+                        && deadlineNanos - System.nanoTime() > 0) {
+                    TimeUnit.NANOSECONDS.timedWait(lock, deadlineNanos - System.nanoTime());
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("interrupted while this node was downloading the same content");
             }
         }
     }
@@ -431,6 +450,7 @@ final class PartialFiles {
         synchronized (lock) {
             files.remove(digest, file);
             complete.add(blob, ladder);
+            lock.notifyAll();
         }
         complete.notifyListeners();
         return blob;
@@ -448,6 +468,7 @@ final class PartialFiles {
                         removals.add(file.digest());
                     }
                     files.remove(file.digest());
+                    lock.notifyAll();
                 }
             }
         }
@@ -467,6 +488,9 @@ final class PartialFiles {
         } finally {
             if (worthKeeping) {
                 file.retire();
+                synchronized (lock) {
+                    lock.notifyAll();
+                }
             } else {
                 drop(file);
             }
