@@ -23,7 +23,7 @@ common_stages() {
   always downloads wait
   # guest, cluster and packages must not overlap: one would starve the others of CPU time, and their daemons would time out.
   side_by_side package_files test_guest
-  side_by_side cluster_and_packages static_checks
+  side_by_side cluster_and_packages checks_without_deadlines
 }
 
 needs_package_files() { selected packages || selected cluster || selected cluster-containerd-1 || selected cluster-transformers || selected modern-node; }
@@ -46,12 +46,13 @@ cluster_and_packages() {
 }
 
 # These use the CPU time that the other stages leave while they wait.
-static_checks() {
+checks_without_deadlines() {
   [[ $listing == yes ]] || renice -n 10 $BASHPID > /dev/null
   stage chart packaging/test-chart
   stage shellcheck .ci/shellcheck
-  # A file's format depends on no other file, and .ci/long has checked all files of the previous release.
-  stage lint maven --lint -Dformat.since="$(packaging/previous-release --commit)"
+  # .ci/long has linted all files of the previous release.
+  stage lint maven --lint -Dlint.since="$(packaging/previous-release --commit)" -Dlint.nulls=all
+  stage simulations unprivileged ./ringpull test -ntp -pl daemon -am --simulations
 }
 
 # Runs tests. The benchmarks have none, and the stage "build" has compiled them.

@@ -326,7 +326,10 @@
       --add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED
       --add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED
       --add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</tests.jvm>
-    <tests.compilers>"-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"</tests.compilers>
+    <!-- C2 compiles only the few methods that the file names, so profiles for it would slow down all other code in vain. -->
+    <tests.compilers>"-XX:CompilerDirectivesFile=${project.build.testOutputDirectory}/compiler-directives.json"
+      -XX:-C1ProfileCalls -XX:-C1ProfileVirtualCalls -XX:-C1ProfileInlinedCalls -XX:-C1ProfileBranches -XX:-C1ProfileCheckcasts
+      -XX:TypeProfileLevel=0</tests.compilers>
   </properties>
   <profiles>
     <profile>
@@ -342,27 +345,20 @@
       <id>slow</id>
       <activation><property><name>tier</name><value>slow</value></property></activation>
       <properties>
-        <tests.tags>slow &amp; !simulation &amp; !e2e &amp; !guest &amp; !long</tests.tags>
+        <tests.tags>slow &amp; !e2e &amp; !guest &amp; !long</tests.tags>
         <tests.classes>concurrent</tests.classes>
         <tests.threads>4</tests.threads>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>simulations</id>
-                <goals><goal>test</goal></goals>
-                <configuration>
-                  <argLine>${tests.jvm}</argLine>
-                  <groups>simulation &amp; !long</groups>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
+    </profile>
+    <profile>
+      <id>simulations</id>
+      <activation><property><name>tier</name><value>simulations</value></property></activation>
+      <properties>
+        <tests.tags>simulation &amp; !long</tests.tags>
+        <tests.classes>concurrent</tests.classes>
+        <tests.threads>4</tests.threads>
+        <tests.compilers>-XX:+TieredCompilation</tests.compilers>
+      </properties>
     </profile>
     <profile>
       <id>e2e</id>

@@ -165,7 +165,7 @@ if [[ ${1:-} == test ]]; then
   arguments=()
   for argument in "${@:2}"; do
     case $argument in
-      --slow | --e2e | --guest | --long | --lint) arguments+=("-Dtier=${argument#--}") ;;
+      --slow | --simulations | --e2e | --guest | --long | --lint) arguments+=("-Dtier=${argument#--}") ;;
       --quick) arguments+=(-pl daemon -am -Dmaven.compiler.useIncrementalCompilation=false) ;;
       *) arguments+=("$argument") ;;
     esac

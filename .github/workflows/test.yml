@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: [test, test --slow, test --lint, demo]
+        command: [test, test --slow, test --simulations, test --lint, demo]
     steps:
       - uses: actions/checkout@v7
         with: {persist-credentials: false}

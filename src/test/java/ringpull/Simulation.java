@@ -7,11 +7,10 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * A slow test that only computes. These tests get a JVM of their own with the optimizing compiler, because they run the same code for
- * minutes. For other tests, that compiler costs more CPU time than it saves.
+ * Moves a test that only computes to {@code ./ringpull test --simulations}. That tier uses the optimizing compiler, because it runs the
+ * same code for minutes. It has no deadlines, so the gate runs it with the CPU time that other stages leave.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
-@Slow
 @Tag("simulation")
 public @interface Simulation {}
