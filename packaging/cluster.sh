@@ -43,8 +43,9 @@ start_cluster() {
 }
 
 # [timeout=SECONDS] until_true WHAT COMMAND...: running and rolled_out read that variable too.
+# The default outlasts the two minutes for which kubelet may back off before it mounts or unmounts a volume again.
 until_true() {
-  local end=$((SECONDS + ${timeout:-120}))
+  local end=$((SECONDS + ${timeout:-240}))
   until "${@:2}" > /dev/null 2>&1; do
     ((SECONDS < end)) || fail "$1"
     sleep 0.5
@@ -80,9 +81,9 @@ pods() {
   done | kubectl create -f - > /dev/null
 }
 
-running() { kubectl wait --for=condition=Ready --timeout="${timeout:-120}s" pod -l "app=$1" > /dev/null || fail "the Pods $1 do not start"; }
+running() { kubectl wait --for=condition=Ready --timeout="${timeout:-240}s" pod -l "app=$1" > /dev/null || fail "the Pods $1 do not start"; }
 
-rolled_out() { system rollout status ds/ringpull --timeout=$((2 * ${timeout:-120}))s > /dev/null || fail "the chart's Pods do not become ready"; }
+rolled_out() { system rollout status ds/ringpull --timeout=$((2 * ${timeout:-240}))s > /dev/null || fail "the chart's Pods do not become ready"; }
 
 # sent REPOSITORY: the bytes of blobs that the registry has sent.
 sent() { sent_for "/$1/blobs/"; }

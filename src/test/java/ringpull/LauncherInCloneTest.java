@@ -74,7 +74,7 @@ class LauncherInCloneTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"slow", "e2e", "guest", "long", "lint"})
+    @ValueSource(strings = {"slow", "simulations", "e2e", "guest", "long", "lint"})
     void passesTheTierToMaven(String tier) throws IOException, InterruptedException {
         program("cc", "");
         program("mvn", "echo \"$*\"");
