@@ -50,8 +50,8 @@ checks_without_deadlines() {
   [[ $listing == yes ]] || renice -n 10 $BASHPID > /dev/null
   stage chart packaging/test-chart
   stage shellcheck .ci/shellcheck
-  # .ci/long has linted all files of the previous release.
-  stage lint maven --lint -Dlint.since="$(packaging/previous-release --commit)" -Dlint.nulls=all
+  # A file's format depends on no other file, and .ci/long has checked all files of the previous release.
+  stage lint maven --lint -Dformat.since="$(packaging/previous-release --commit)"
   stage simulations unprivileged ./ringpull test -ntp -pl daemon -am --simulations
 }
 

@@ -26,10 +26,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("lint")
 @Execution(ExecutionMode.CONCURRENT)
 class ErrorProneTest {
-    private static final String ALL_CHECKS = "-Xep:MissingSummary:OFF";
-    private static final String ONLY_NULLS = "-XepDisableAllChecks";
-    private static final String NULL_AWAY = String.join(
+    private static final String PLUGIN = String.join(
             " ",
+            "-Xplugin:ErrorProne",
+            "-Xep:MissingSummary:OFF",
             "-Xep:NullAway:ERROR",
             "-XepOpt:NullAway:AnnotatedPackages=ringpull",
             "-XepOpt:NullAway:UnannotatedSubPackages=ringpull.v1",
@@ -41,18 +41,7 @@ class ErrorProneTest {
     @ParameterizedTest
     @ValueSource(strings = {"daemon/src/main/java", "src/test/java"})
     void sourcesHaveNoFindings(String folder) throws IOException, InterruptedException {
-        String findings = findings(LintedFiles.in(folder), ALL_CHECKS);
-
-        assertThat(findings).withFailMessage("%s", findings).isEmpty();
-    }
-
-    /** A changed {@code @Nullable} breaks callers in other files. The gate asks for this check with {@code -Dlint.nulls=all}. */
-    @ParameterizedTest
-    @ValueSource(strings = {"daemon/src/main/java", "src/test/java"})
-    void unchangedSourcesHandleNulls(String folder) throws IOException, InterruptedException {
-        boolean wanted = "all".equals(System.getProperty("lint.nulls"));
-
-        String findings = findings(wanted ? LintedFiles.othersIn(folder) : List.of(), ONLY_NULLS);
+        String findings = findings(LintedFiles.in(folder));
 
         assertThat(findings).withFailMessage("%s", findings).isEmpty();
     }
@@ -69,12 +58,11 @@ class ErrorProneTest {
             }
             """);
 
-        assertThat(findings(List.of(file), ALL_CHECKS)).contains("[NullAway]", "[DefaultCharset]");
-        assertThat(findings(List.of(file), ONLY_NULLS)).contains("[NullAway]").doesNotContain("[DefaultCharset]");
+        assertThat(findings(List.of(file))).contains("[NullAway]", "[DefaultCharset]");
     }
 
     /** Compiles the files against the classes of the build, and returns all errors and warnings. */
-    private String findings(List<Path> files, String checks) throws IOException {
+    private String findings(List<Path> files) throws IOException {
         if (files.isEmpty()) {
             return "";
         }
@@ -89,7 +77,7 @@ class ErrorProneTest {
                 "-XDcompilePolicy=simple",
                 "--should-stop=ifError=FLOW",
                 "-XDaddTypeAnnotationsToSymbol=true",
-                String.join(" ", "-Xplugin:ErrorProne", checks, NULL_AWAY));
+                PLUGIN);
         JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
         StringWriter output = new StringWriter();
         try (StandardJavaFileManager manager = javac.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {

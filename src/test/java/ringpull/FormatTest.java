@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Every Java file is formatted by palantir-java-format. A test and not a Maven plugin, because plugins run in Maven's own
  * Java, which may be older than the sources. {@code -Dformat=apply} rewrites the files instead of failing.
+ * {@code -Dformat.since=COMMIT} acts like {@code -Dlint.since}, but only on this test.
  */
 @Tag("lint")
 class FormatTest {
@@ -25,9 +26,10 @@ class FormatTest {
         Formatter formatter = Formatter.createFormatter(JavaFormatterOptions.builder()
                 .style(JavaFormatterOptions.Style.PALANTIR)
                 .build());
+        String since = System.getProperty("lint.since", System.getProperty("format.since"));
         List<Path> unformatted = new ArrayList<>();
 
-        for (Path file : LintedFiles.in("daemon/src", "src/test", "bench/src")) {
+        for (Path file : LintedFiles.changedSince(since, "daemon/src", "src/test", "bench/src")) {
             String source = Files.readString(file);
             String formatted = formatter.formatSourceAndFixImports(source);
             if (!formatted.equals(source)) {

@@ -19,29 +19,21 @@ final class LintedFiles {
 
     /** Returns the selected files in these folders, which are relative to the root of the clone. */
     static List<Path> in(String... folders) throws IOException, InterruptedException {
-        List<Path> files = all(folders);
-        @Nullable String since = System.getProperty("lint.since");
-        if (since != null) {
-            List<Path> changed = new ArrayList<>(git("diff", "-z", "--name-only", "--relative", since, "--"));
-            changed.addAll(git("ls-files", "-z", "--others", "--exclude-standard"));
-            files.retainAll(changed);
-        }
-        return files;
+        return changedSince(System.getProperty("lint.since"), folders);
     }
 
-    /** Returns the files that {@link #in} leaves out. */
-    static List<Path> othersIn(String... folders) throws IOException, InterruptedException {
-        List<Path> files = all(folders);
-        files.removeAll(in(folders));
-        return files;
-    }
-
-    private static List<Path> all(String... folders) throws IOException {
+    /** Returns the files that differ from a commit, or all files if it is null. */
+    static List<Path> changedSince(@Nullable String since, String... folders) throws IOException, InterruptedException {
         List<Path> files = new ArrayList<>();
         for (String folder : folders) {
             try (Stream<Path> tree = Files.walk(ROOT.resolve(folder))) {
                 tree.filter(path -> path.toString().endsWith(".java")).forEach(files::add);
             }
+        }
+        if (since != null) {
+            List<Path> changed = new ArrayList<>(git("diff", "-z", "--name-only", "--relative", since, "--"));
+            changed.addAll(git("ls-files", "-z", "--others", "--exclude-standard"));
+            files.retainAll(changed);
         }
         return files;
     }
