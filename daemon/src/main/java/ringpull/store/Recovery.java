@@ -65,7 +65,10 @@ final class Recovery {
             }
         });
         records.stream(flags -> (flags & BlobSummaries.UNCHECKED) != 0)
-                .forEach(blob -> damaged.putIfAbsent(blob.digest(), mismatch(null, blob.sizeBytes())));
+                .forEach(blob -> damaged.putIfAbsent(
+                        blob.digest(),
+                        mismatch(null, blob.sizeBytes())
+                                + (blob.digest().isPrivate() ? ", or the ring's secret has changed" : "")));
         damaged.forEach((digest, why) -> {
             checks.warn("removed {} from the store: {}", digest, why);
             records.remove(digest);

@@ -98,6 +98,24 @@ class PrivateBlobsTest {
     }
 
     @Test
+    void aPrivateBlobSurvivesARestartWithAnotherSecretInBetween() throws Exception {
+        try (RocksBlobStore store = open()) {
+            put(store, name(layer), layer.bytes(), "", SOURCE);
+        }
+        PrivateNames others = new PrivateNames(new byte[PrivateNames.KEY_BYTES]);
+        try (RocksBlobStore store =
+                RocksBlobStore.open(state, () -> Config.Store.UNLIMITED, others, InstantSource.system())) {
+            store.verifyUnindexed(_ -> Optional.empty());
+            Await.until("the blob is verified", () -> store.blobs().findAny().isPresent());
+            assertThat(store.find(name(layer))).isEmpty();
+            assertThat(store.find(others.name(REGISTRY, layer.digest()))).isEmpty();
+        }
+        try (RocksBlobStore store = open()) {
+            assertHasOnly(store, layer);
+        }
+    }
+
+    @Test
     void aPartialPrivateBlobSurvivesARestart() throws Exception {
         BitSet second = new BitSet();
         second.set(1);
