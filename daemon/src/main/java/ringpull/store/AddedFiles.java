@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -25,8 +24,6 @@ import ringpull.host.os.Descriptor;
  */
 final class AddedFiles {
     private static final int STEP_BYTES = 1 << 20;
-
-    private static final Duration DOWNLOAD_WAIT = Duration.ofSeconds(30);
 
     private static final int ADOPTED_MAX = 1_024;
 
@@ -49,11 +46,11 @@ final class AddedFiles {
             FileBlobStore.AddProgress progress,
             FileBlobStore.MediaTypes types)
             throws IOException, StoreFull {
-        return add(sizeBytes, owner, file -> fill(file, source, progress), types);
+        return add(sizeBytes, owner, file -> fill(file, source, progress), progress, types);
     }
 
     StoredBlob add(long sizeBytes, PinOwner owner, FileBlobStore.Bytes source) throws IOException, StoreFull {
-        return add(sizeBytes, owner, file -> fill(file, source), _ -> Optional.empty());
+        return add(sizeBytes, owner, file -> fill(file, source), _ -> {}, _ -> Optional.empty());
     }
 
     private interface Filling {
@@ -76,7 +73,12 @@ final class AddedFiles {
         return verification.name();
     }
 
-    private StoredBlob add(long sizeBytes, PinOwner owner, Filling filling, FileBlobStore.MediaTypes types)
+    private StoredBlob add(
+            long sizeBytes,
+            PinOwner owner,
+            Filling filling,
+            FileBlobStore.AddProgress progress,
+            FileBlobStore.MediaTypes types)
             throws IOException, StoreFull {
         if (sizeBytes > Chunk.BLOB_BYTES_MAX) {
             throw new IOException(
@@ -87,9 +89,11 @@ final class AddedFiles {
         PartialFile standIn = partials.open(Digest.ofBytes(name), sizeBytes);
         try {
             VerifiedBlob verification = filling.fill(standIn);
-            // A file cannot replace a running download, such as the copy of another node's publication.
-            partials.awaitDownload(verification.digest(), DOWNLOAD_WAIT);
-            return keep(standIn, verification, owner, types);
+            return DownloadWait.after(
+                    partials,
+                    verification.digest(),
+                    () -> progress.hashed(sizeBytes),
+                    () -> keep(standIn, verification, owner, types));
         } finally {
             standIn.end();
             partials.drop(standIn);
@@ -107,15 +111,26 @@ final class AddedFiles {
                 .filter(file -> file.digest().equals(provisional))
                 .findFirst()
                 .orElseThrow(() -> new IOException("the store is closed"));
-        CompletableFuture<Digest> renamed = new CompletableFuture<>();
-        adopted.put(provisional, renamed);
         try {
             standIn.endVerified();
-            return keep(standIn, verification, owner, _ -> Optional.empty());
+            return DownloadWait.after(
+                    partials, verification.digest(), () -> {}, () -> rename(standIn, verification, owner));
         } finally {
-            renamed.complete(verification.digest());
             standIn.end();
             partials.drop(standIn);
+        }
+    }
+
+    private StoredBlob rename(PartialFile standIn, VerifiedBlob verification, PinOwner owner)
+            throws IOException, StoreFull {
+        CompletableFuture<Digest> renamed = new CompletableFuture<>();
+        adopted.put(standIn.digest(), renamed);
+        try {
+            StoredBlob blob = keep(standIn, verification, owner, _ -> Optional.empty());
+            renamed.complete(blob.digest());
+            return blob;
+        } finally {
+            renamed.complete(standIn.digest());
         }
     }
 
@@ -203,8 +218,6 @@ final class AddedFiles {
             partials.completeRenamed(standIn, verification, mediaType);
         } catch (AlreadyComplete e) {
             // Another download stored it in the meantime.
-        } catch (IllegalStateException e) {
-            throw new IOException("this node is downloading the same content: try again when that has finished", e);
         }
     }
 }

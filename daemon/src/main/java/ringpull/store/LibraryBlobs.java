@@ -75,7 +75,8 @@ public final class LibraryBlobs {
             if (!complete.isLinked(digest)) {
                 publish(
                         new StoredBlob(digest, verification.sizeBytes(), mediaType, Set.of(), Instant.EPOCH),
-                        verification);
+                        verification,
+                        progress);
             }
             complete.noteSource(digest, StoredBlob.ADDED);
             return digest;
@@ -107,21 +108,24 @@ public final class LibraryBlobs {
         return verification.name();
     }
 
-    private void publish(StoredBlob blob, VerifiedBlob verification) throws IOException {
+    private void publish(StoredBlob blob, VerifiedBlob verification, FileBlobStore.AddProgress progress)
+            throws IOException {
         Digest digest = blob.digest();
         Files.move(layout.newInLibrary(), layout.library(digest), StandardCopyOption.REPLACE_EXISTING);
         boolean published = false;
         try {
             WholeFile.syncParent(layout.library(digest));
-            published =
-                    partials.replace(digest, () -> complete.link(blob, verification.ladder(), layout.library(digest)));
+            published = DownloadWait.after(partials, digest, () -> progress.hashed(blob.sizeBytes()), () -> {
+                if (!partials.replace(
+                        digest, () -> complete.link(blob, verification.ladder(), layout.library(digest)))) {
+                    throw new BeingReceived(digest);
+                }
+                return true;
+            });
         } finally {
             if (!published && !complete.isLinked(digest)) {
                 Files.deleteIfExists(layout.library(digest));
             }
-        }
-        if (!published) {
-            throw new IOException("this node is downloading the same content");
         }
     }
 

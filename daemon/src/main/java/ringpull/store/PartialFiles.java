@@ -170,11 +170,15 @@ final class PartialFiles {
         }
     }
 
-    /** Completes a whole file that was received under a temporary digest, replacing any partial file of its real one. */
+    /**
+     * Completes a whole file that was received under a temporary digest, replacing an idle file of its real one.
+     *
+     * @throws BeingReceived if a download has that file open
+     */
     void completeRenamed(PartialFile standIn, VerifiedBlob verified, String mediaType) throws IOException {
         Digest digest = verified.digest();
         synchronized (admission) {
-            PartialFile idle = idle(digest); // throws if the blob is being received
+            PartialFile idle = idle(digest);
             if (idle != null) {
                 drop(idle);
             }
@@ -217,7 +221,7 @@ final class PartialFiles {
             complete.unreadable.refuse(digest);
             PartialFile file = files.get(digest);
             if (file != null && !file.isIdle()) {
-                throw new IllegalStateException(digest + " is being received already");
+                throw new BeingReceived(digest);
             }
             return file;
         }
