@@ -33,10 +33,10 @@ final class DownloadWait {
                 return attempt.run();
             } catch (BeingReceived e) {
                 long before = presentBytes;
-                presentBytes = partials.find(digest)
-                        .map(file -> file.chunks().presentBytes())
-                        .orElse(0L);
-                stalledSteps = presentBytes > before ? 0 : stalledSteps + 1;
+                PartialFile file = partials.find(digest).orElse(null);
+                presentBytes = file == null ? 0 : file.chunks().presentBytes();
+                boolean isBeingVerified = file != null && presentBytes == file.sizeBytes();
+                stalledSteps = presentBytes > before || isBeingVerified ? 0 : stalledSteps + 1;
                 if (stalledSteps == STALLED_STEPS) {
                     throw new IOException(
                             "a download of the same content to this node has stalled: try again when it has ended", e);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
-import java.util.function.IntPredicate;
+import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +91,7 @@ class AddedFilesTest {
                     end,
                     () -> store.adopt(name, blob.verification(), owner).digest());
 
+            assertThat(owner.hasAdded(blob.digest())).isEqualTo(end != End.COMPLETE);
             try (BlobFile file = store.open(name).orElseThrow()) {
                 assertThat(file.digest()).isEqualTo(blob.digest());
             }
@@ -141,16 +142,21 @@ class AddedFilesTest {
 
     @Test
     void addWaitsForAsLongAsTheDownloadMakesProgress() throws Exception {
-        assertThat(addBesideDownloads(attempt -> attempt == 20)).isEqualTo(blob.digest());
+        assertThat(addBesideDownloads(attempt -> attempt == 20 ? 1 : 0)).isEqualTo(blob.digest());
+    }
+
+    @Test
+    void addWaitsWhileTheDownloadIsVerified() throws Exception {
+        assertThat(addBesideDownloads(attempt -> attempt == 1 ? CHUNKS : 0)).isEqualTo(blob.digest());
     }
 
     @Test
     void addFailsIfTheDownloadStalls() {
-        assertThatIOException().isThrownBy(() -> addBesideDownloads(_ -> false)).withMessageContaining("has stalled");
+        assertThatIOException().isThrownBy(() -> addBesideDownloads(_ -> 0)).withMessageContaining("has stalled");
     }
 
     /** Opens a download just before each of the first 40 attempts to store the file, and closes it before each wait. */
-    private Digest addBesideDownloads(IntPredicate getsChunk) throws IOException, StoreFull {
+    private Digest addBesideDownloads(IntUnaryOperator chunksOfAttempt) throws IOException, StoreFull {
         List<PartialBlob> downloads = new ArrayList<>();
         try (RocksBlobStore store = open(temp.resolve("state"));
                 PinOwner owner = store.pinOwner();
@@ -167,7 +173,7 @@ class AddedFilesTest {
                             _ -> {
                                 if (downloads.size() < 40) {
                                     downloads.add(receive(store));
-                                    deliver(downloads.getLast(), getsChunk.test(downloads.size()) ? 1 : 0);
+                                    deliver(downloads.getLast(), chunksOfAttempt.applyAsInt(downloads.size()));
                                 }
                                 return Optional.empty();
                             })

@@ -193,9 +193,8 @@ public final class FirstRead {
             throws OriginException, IOException, StoreFull, InterruptedException {
         VerifiedBlob verifiedBlob = download.verified();
         verifiedBlob = verifiedBlob.named(names.ofRecord(file.name, verifiedBlob.digest()));
-        boolean isNew = store.find(verifiedBlob.digest()).isEmpty();
         Digest digest = store.adopt(download.name(), verifiedBlob, file.owner).digest();
-        if (isNew && file.owner.isOfUser()) {
+        if (file.owner.isOfUser() && file.owner.hasAdded(digest)) {
             // Without a source it would count as an only copy, which no user's pull can evict.
             store.noteSource(digest, file.web.name().wireName());
         }
