@@ -19,7 +19,7 @@ final class DownloadWait {
     }
 
     /**
-     * Repeats the attempt whenever a download has ended.
+     * Repeats the attempt after each step, or as soon as the download ends. Fails if the download stalls.
      *
      * @param waiting runs about once a second during the wait, and may end it with an exception
      */
